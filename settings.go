@@ -44,6 +44,7 @@ func limits(c *conf.Config) resp.Limits {
 		PubSub:       out(c.ClientOutputBufferLimit.Pubsub),
 		IdleTimeout:  c.Timeout,
 		KeepAlive:    c.TCPKeepalive,
+		Gather:       times(c.IOGather, time.Microsecond),
 		Protected:    c.ProtectedMode && c.Requirepass == "",
 	}
 }

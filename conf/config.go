@@ -16,6 +16,7 @@ type Config struct {
 	TCPKeepalive   time.Duration // time between probes, whole seconds; 0 for none
 	Timeout        time.Duration // idle time of a client, whole seconds; 0 for no limit
 	MaxClients     int           // most connections at once
+	IOGather       int           // µs
 	IOThreads      int           // connection loops; 0 suits the machine
 
 	ProtectedMode bool   // without a password, reject clients from other machines

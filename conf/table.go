@@ -102,6 +102,8 @@ func networkKeys(c *Config) []row {
 			doc: "most connections at once"},
 		{name: "io-threads", def: "0", kind: number[int]{&c.IOThreads, 1, 0, 128},
 			doc: "connection loops, each with a goroutine; 0 for one per core, at most 8"},
+		{name: "io-gather-us", def: "150", live: true, kind: number[int]{&c.IOGather, 1, 0, 1000},
+			doc: "longest pause, in microseconds, in which the requests of many busy clients gather; 0 for none"},
 	}
 }
 

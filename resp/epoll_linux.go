@@ -4,6 +4,7 @@ import (
 	"net"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -11,7 +12,7 @@ import (
 // loop serves many sessions. It waits for sockets with epoll, and for tasks from other goroutines
 // with an eventfd.
 //
-// Only the goroutine of its runner may use its fields, except for owner, waker and what mu guards.
+// Only the goroutine of its runner may use its fields, except for owner, clients, waker and what mu guards.
 // A session has its turn when that goroutine handles one of its events.
 type loop struct {
 	srv        *Server
@@ -27,7 +28,8 @@ type loop struct {
 	turns      []*fdConn  // connections that had an event in this round
 	flushing   []*Carried // the guests being flushed
 
-	owner atomic.Pointer[runner] // the runner that must serve the loop: see crew
+	owner   atomic.Pointer[runner] // the runner that must serve the loop: see crew
+	clients atomic.Int64           // number of connections, including fresh ones
 	waker
 
 	queue   []task     // mu guards the fields from here on
@@ -43,6 +45,7 @@ type fdConn struct {
 	l      *loop
 	fd     int
 	events uint32
+	pace   interval
 }
 
 const idleEvents = unix.EPOLLRDHUP
@@ -63,6 +66,7 @@ func (l *loop) adopt(nc net.Conn) bool {
 	remote, local, isUnix := endpoints(nc)
 	nc.Close()
 	c := &fdConn{l: l, fd: fd}
+	l.clients.Add(1)
 	c.s.init(l.srv, c, l.worker, &l.win, remote, local, isUnix)
 	l.mu.Lock()
 	l.fresh = append(l.fresh, c)
@@ -91,19 +95,23 @@ func (l *loop) begin(c *fdConn) {
 // drop closes a connection that the loop does not serve.
 func (c *fdConn) drop() {
 	c.l.srv.forget(&c.s)
+	c.l.clients.Add(-1)
 	unix.Close(c.fd)
 }
 
-// handle serves the sockets that are ready, as one round of the loop. wakeFD is that of the runner.
-func (l *loop) handle(events []unix.EpollEvent, wakeFD int) {
+// handle serves the sockets that are ready, as one round of the loop. The round of its runner r has begun
+// at a time that sinceStart has returned.
+func (l *loop) handle(r *runner, events []unix.EpollEvent, began time.Duration) {
 	for i := range events {
 		ev := &events[i]
 		if c := l.conns[ev.Fd]; c != nil {
+			r.served(&c.pace, began)
 			c.event(ev.Events)
 			l.turns = append(l.turns, c)
 		} else if c := l.guests[ev.Fd]; c != nil {
+			r.served(&c.pace, began)
 			c.event(ev.Events)
-		} else if fd := int(ev.Fd); fd == l.wakeFD || fd == wakeFD {
+		} else if fd := int(ev.Fd); fd == l.wakeFD || fd == r.wakeFD {
 			drain(fd)
 		}
 	}
@@ -289,6 +297,7 @@ func (c *fdConn) abort() {}
 
 func (c *fdConn) close() {
 	delete(c.l.conns, int32(c.fd))
+	c.l.clients.Add(-1)
 	unix.Close(c.fd)
 }
 

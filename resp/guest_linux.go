@@ -16,6 +16,7 @@ type Carried struct {
 	l         *loop
 	g         Guest
 	soon      atomic.Bool // a call of Flush is due
+	pace      interval    // used only by the loop
 	readBytes int         // number of bytes that Read has returned in this round
 
 	mu     sync.Mutex // guards the fields below; must not be held during a call that can block

@@ -17,6 +17,8 @@ type Limits struct {
 	PubSub       OutputLimit // clients that receive messages
 	IdleTimeout  time.Duration
 	KeepAlive    time.Duration // the idle time before TCP keepalive; 0 means off
+	// Gather is the longest pause in which a busy loop lets requests arrive: see gathering.
+	Gather time.Duration
 	// Protected rejects connections that do not come from this machine.
 	Protected bool
 }
@@ -41,6 +43,7 @@ func DefaultLimits() Limits {
 		Normal:       OutputLimit{Hard: 1 << 30},
 		PubSub:       OutputLimit{Hard: 32 << 20, Soft: 8 << 20, SoftTime: time.Minute},
 		KeepAlive:    5 * time.Minute,
+		Gather:       150 * time.Microsecond,
 	}
 }
 

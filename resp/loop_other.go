@@ -13,6 +13,8 @@ type crew struct{ loops []*loop }
 
 func newCrew(*Server, int, bool) (*crew, error) { return &crew{[]*loop{{}}}, nil }
 
+func (c *crew) choose() *loop { return c.loops[0] }
+
 func (*crew) serving() int { return 0 }
 
 func (*crew) halt() {}

@@ -28,7 +28,7 @@ func newMeter(runners []*runner, traffic func() int64) *meter {
 
 // window returns the usage since the last call. active is the number of runners that served.
 func (m *meter) window(active int) usage {
-	now := sinceStart()
+	now := int64(sinceStart())
 	span := float64(max(now-m.at, 1))
 	m.at = now
 	var u usage

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,15 +15,18 @@ import (
 // owner, the runner hands it over between two rounds.
 type runner struct {
 	events  []unix.EpollEvent
-	loops   []*loop // used only by the goroutine
-	ready   []int32 // the epolls of loops that have something to do
-	busy    bool    // the last wait returned immediately, because something was ready
-	yielded int64   // when it last called the Go scheduler, as returned by sinceStart
+	loops   []*loop       // used only by the goroutine
+	nested  []*loop       // loops besides the first one that have something to do
+	busy    bool          // the last wait returned immediately, because something was ready
+	yielded time.Duration // when it last called the Go scheduler, as returned by sinceStart
+
+	gather gathering
+	began  time.Duration // start of the last round, if it has served a request; otherwise 0
 
 	slept atomic.Int64 // total time asleep before since, in ns
 	since atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
 
-	waker // ep waits for all its loops, if it has more than one
+	waker // ep is used while it has no loops
 
 	inbox []*loop // mu guards the fields from here on
 	quit  bool    // end after the last loop has ended
@@ -50,11 +54,28 @@ func (r *runner) serve() {
 				i++
 			}
 		}
+		if r.began != 0 {
+			r.pause()
+		}
 		if !r.busy || !r.poll() {
 			r.sleep()
 		}
 	}
 	r.release()
+}
+
+// pause lets requests arrive for the next round, if that is worthwhile: see gathering.
+func (r *runner) pause() {
+	began, now := r.began, sinceStart()
+	if r.began = 0; len(r.loops) == 0 {
+		return
+	}
+	if d := r.gather.next(began, now, r.loops[0].srv.Limits().Gather); d > 0 {
+		r.yield(now)
+		nap(d - timerSlack)
+		r.slept.Add(int64(sinceStart() - now))
+		r.busy = true
+	}
 }
 
 // poll serves what is ready. It returns false if there was nothing.
@@ -66,36 +87,40 @@ func (r *runner) poll() bool {
 
 // waitsAt returns the epoll that covers all loops of the runner.
 func (r *runner) waitsAt() int {
-	if len(r.loops) == 1 {
-		return r.loops[0].ep
+	if len(r.loops) == 0 {
+		return r.ep
 	}
-	return r.ep
+	return r.loops[0].ep
 }
 
-// handle handles the first n events: those of the sockets if there is only one loop, otherwise
-// those of the loops that have ready sockets.
+// handle handles the first n events of the epoll that waitsAt returns.
 func (r *runner) handle(n int) {
-	switch {
-	case n <= 0:
-		return
-	case len(r.loops) == 1:
-		r.loops[0].handle(r.events[:n], r.wakeFD)
+	if n <= 0 {
 		return
 	}
-	r.ready = r.ready[:0]
-	for _, ev := range r.events[:n] {
-		if int(ev.Fd) == r.wakeFD {
-			drain(r.wakeFD)
-		}
-		r.ready = append(r.ready, ev.Fd)
+	if len(r.loops) == 0 {
+		drain(r.wakeFD)
+		return
 	}
-	for _, l := range r.loops {
-		if slices.Contains(r.ready, int32(l.ep)) {
-			if n := epollPoll(l.ep, r.events); n > 0 {
-				l.handle(r.events[:n], r.wakeFD)
-			}
+	r.nested = r.nested[:0]
+	for _, l := range r.loops[1:] {
+		if slices.ContainsFunc(r.events[:n], func(ev unix.EpollEvent) bool { return int(ev.Fd) == l.ep }) {
+			r.nested = append(r.nested, l)
 		}
 	}
+	now := sinceStart()
+	r.loops[0].handle(r, r.events[:n], now)
+	for _, l := range r.nested {
+		if n := epollPoll(l.ep, r.events); n > 0 {
+			l.handle(r, r.events[:n], now)
+		}
+	}
+}
+
+// served notes that a connection has a request in the round that began at a time.
+func (r *runner) served(i *interval, began time.Duration) {
+	r.gather.request(i.request(began))
+	r.began = began
 }
 
 // take begins to serve the loops in the inbox. It returns false if the runner must end.
@@ -112,31 +137,29 @@ func (r *runner) take() bool {
 	return !ended
 }
 
-// add begins to serve a loop. add and remove keep two invariants. Each loop's epoll waits for the
-// wakeFD of its runner, because the runner may sleep on that epoll. If there is more than one loop,
-// ep waits for the epolls of all.
+// add begins to serve a loop.
 func (r *runner) add(l *loop) {
+	r.nest(false)
 	r.loops = append(r.loops, l)
-	l.logError(watch(l.ep, r.wakeFD, true))
-	switch n := len(r.loops); {
-	case n == 2:
-		l.logError(watch(r.ep, r.loops[0].ep, true))
-		fallthrough
-	case n > 2:
-		l.logError(watch(r.ep, l.ep, true))
-	}
+	r.nest(true)
 }
 
 func (r *runner) remove(i int) {
-	l := r.loops[i]
-	if len(r.loops) > 1 {
-		l.logError(watch(r.ep, l.ep, false))
-	}
+	r.nest(false)
 	r.loops = slices.Delete(r.loops, i, i+1)
-	if len(r.loops) == 1 {
-		l.logError(watch(r.ep, r.loops[0].ep, false))
+	r.nest(true)
+}
+
+// nest makes the epoll of the first loop wait, or no longer wait, for the runner's wakeFD and for the
+// epolls of the other loops. So the clients of the first loop need one call of epoll, not two.
+func (r *runner) nest(on bool) {
+	for i, l := range r.loops {
+		fd := l.ep
+		if i == 0 {
+			fd = r.wakeFD
+		}
+		l.logError(watch(r.loops[0].ep, fd, on))
 	}
-	l.logError(watch(l.ep, r.wakeFD, false))
 }
 
 // handOver hands loop i over to another runner. If that one has ended, the loop stays, as the last
@@ -160,20 +183,20 @@ func (r *runner) handOver(i int, to *runner) {
 
 // sleep waits until there is something to do.
 func (r *runner) sleep() {
-	r.yield()
+	began := sinceStart()
+	r.yield(began)
 	r.awake.Store(false)
 	for _, l := range r.loops {
 		l.awake.Store(false)
 	}
 	n := 0
 	if r.busy = r.pending(); !r.busy {
-		began := sinceStart()
-		r.since.Store(began)
+		r.since.Store(int64(began))
 		n, _ = unix.EpollWait(r.waitsAt(), r.events, -1)
 		slept := sinceStart() - began
-		r.slept.Add(slept)
+		r.slept.Add(int64(slept))
 		r.since.Store(0)
-		r.busy = slept < int64(immediate)
+		r.busy = slept < immediate
 	}
 	r.awake.Store(true)
 	for _, l := range r.loops {
@@ -185,8 +208,8 @@ func (r *runner) sleep() {
 // yield calls the Go scheduler every yieldEvery. After 10 ms without such a call, a goroutine is
 // due for preemption: sysmon then takes its processor away whenever it is in a system call, and
 // checks for this every 20 µs. On two cores this used 14 % of a cluster's CPU time.
-func (r *runner) yield() {
-	if now := sinceStart(); now-r.yielded > int64(yieldEvery) {
+func (r *runner) yield(now time.Duration) {
+	if now-r.yielded > yieldEvery {
 		r.yielded = now
 		runtime.Gosched()
 	}
@@ -227,9 +250,8 @@ func (r *runner) sleptUntil(now int64) int64 {
 
 var started = time.Now()
 
-// sinceStart returns the time since the process started, in ns, from a monotonic clock. It is never
-// 0.
-func sinceStart() int64 { return int64(time.Since(started)) + 1 }
+// sinceStart returns the time since the process started, from a monotonic clock. It is never 0.
+func sinceStart() time.Duration { return time.Since(started) + 1 }
 
 // crew has the loops of a server and an equal number of runners that serve them. If it adapts to
 // the load, a goroutine measures the load ten times a second and decides how many runners serve.
@@ -294,6 +316,11 @@ func (c *crew) assign(n int) {
 		r.wake()
 	}
 	c.active.Store(int64(n))
+}
+
+// choose returns the loop for a new client: the first one of those with the fewest.
+func (c *crew) choose() *loop {
+	return slices.MinFunc(c.loops, func(a, b *loop) int { return cmp.Compare(a.clients.Load(), b.clients.Load()) })
 }
 
 // serving returns the number of runners that serve.

@@ -60,6 +60,11 @@ func (p *scanner) next(b []byte, lim *Limits, trusted bool, args [][]byte) (int,
 		n, err := p.inline(b, lim)
 		return n, args, err
 	}
+	if p.pos == 0 && p.seen == 0 && trusted {
+		if n, all := usual(b, lim, args); n > 0 {
+			return n, all, nil
+		}
+	}
 	p.resumed = p.header
 	if !p.header {
 		n, ok, err := p.line(b, lim.MaxInline, errBigMultibulk, errMultibulkLen)
@@ -110,6 +115,43 @@ func (p *scanner) next(b []byte, lim *Limits, trusted bool, args [][]byte) (int,
 		p.args--
 	}
 	return p.pos, args, nil
+}
+
+// usual is a shortcut of next for a trusted client's command that is complete and valid, and has short
+// length lines. For any other it returns 0.
+func usual(b []byte, lim *Limits, args [][]byte) (int, [][]byte) {
+	count, pos := shortLine(b, '*')
+	if count <= 0 || count > lim.MaxArgs || lim.MaxInline < len("$9999") {
+		return 0, nil
+	}
+	longest, before := min(lim.MaxBulk, lim.MaxQuery), len(args)
+	for range count {
+		rest := b[pos:]
+		n, from := shortLine(rest, '$')
+		to := from + n
+		if n < 0 || n > longest || to+2 > len(rest) || string(rest[to:to+2]) != "\r\n" {
+			clear(args[before:])
+			return 0, nil
+		}
+		args, pos = append(args, rest[from:to]), pos+to+2
+	}
+	return pos, args
+}
+
+// shortLine reads a length line of up to four digits at the start of b, and returns its number and its
+// length. The number is -1 if there is no such line, or if b has fewer than seven bytes.
+func shortLine(b []byte, kind byte) (n, length int) {
+	if len(b) < 7 || b[0] != kind || b[1]-'1' > 8 {
+		return -1, 0
+	}
+	n, length = int(b[1]-'0'), 2
+	for ; length < 5 && b[length]-'0' <= 9; length++ {
+		n = n*10 + int(b[length]-'0')
+	}
+	if b[length] != '\r' || b[length+1] != '\n' {
+		return -1, 0
+	}
+	return n, length + 2
 }
 
 // need returns the number of bytes that the command has at least. The session's buffer may grow to

@@ -44,7 +44,6 @@ type Server struct {
 	log     *slog.Logger
 	limits  atomic.Pointer[Limits]
 	crew    *crew
-	next    atomic.Uint64 // index of the loop that gets the next connection
 	guests  atomic.Uint64 // index of the loop that gets the next guest
 	nextID  atomic.Int64
 	mem     atomic.Int64 // bytes of all client buffers
@@ -213,8 +212,7 @@ func (s *Server) admit(nc net.Conn, tc *tls.Config) {
 		s.serveConn(tls.Server(nc, tc))
 		return
 	}
-	l := s.crew.loops[s.next.Add(1)%uint64(len(s.crew.loops))]
-	if !l.adopt(nc) {
+	if !s.crew.choose().adopt(nc) {
 		s.serveConn(nc)
 	}
 }

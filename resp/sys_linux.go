@@ -2,14 +2,15 @@ package resp
 
 import (
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// The calls below cannot block: the sockets are non-blocking, and epoll has a timeout of zero. They
+// The calls below cannot block for long: the sockets are non-blocking, and epoll has a timeout of zero. They
 // bypass the scheduler's bookkeeping for blocking calls, which would cost a loop more than the
-// calls themselves.
+// calls themselves. Those for sockets are cheaper than read and write, which serve all kinds of files.
 
 func epollPoll(ep int, events []unix.EpollEvent) int {
 	n, _, _ := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(ep),
@@ -17,9 +18,16 @@ func epollPoll(ep int, events []unix.EpollEvent) int {
 	return int(n)
 }
 
+// nap sleeps for a small part of a millisecond, or until a signal arrives. It keeps its processor, because
+// it would have to ask for one afterwards.
+func nap(d time.Duration) {
+	ts := unix.NsecToTimespec(int64(max(d, 1)))
+	_, _, _ = syscall.RawSyscall(syscall.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&ts)), 0, 0)
+}
+
 func rawRead(fd int, p []byte) (int, syscall.Errno) {
-	n, _, errno := syscall.RawSyscall(syscall.SYS_READ, uintptr(fd),
-		uintptr(unsafe.Pointer(&p[0])), uintptr(len(p)))
+	n, _, errno := syscall.RawSyscall6(unix.SYS_RECVFROM, uintptr(fd),
+		uintptr(unsafe.Pointer(&p[0])), uintptr(len(p)), 0, 0, 0)
 	return int(n), errno
 }
 
@@ -44,8 +52,8 @@ func (l *loop) read(fd int, a, b []byte) (int, syscall.Errno) {
 func writeSome(fd int, p []byte) (sent int, errno syscall.Errno) {
 	for sent < len(p) {
 		var n uintptr
-		n, _, errno = syscall.RawSyscall(syscall.SYS_WRITE, uintptr(fd),
-			uintptr(unsafe.Pointer(&p[sent])), uintptr(len(p)-sent))
+		n, _, errno = syscall.RawSyscall6(unix.SYS_SENDTO, uintptr(fd),
+			uintptr(unsafe.Pointer(&p[sent])), uintptr(len(p)-sent), unix.MSG_NOSIGNAL, 0, 0)
 		switch {
 		case errno == 0:
 			sent += int(n)

@@ -61,7 +61,11 @@ func (w *Writer) Raw(b []byte) {
 }
 
 // OK writes +OK.
-func (w *Writer) OK() { w.Status("OK") }
+func (w *Writer) OK() {
+	if w.room(2) {
+		w.buf = append(w.buf, "+OK\r\n"...)
+	}
+}
 
 // Status writes a simple string. Line ends in it become spaces.
 func (w *Writer) Status(s string) {
@@ -86,6 +90,23 @@ func (w *Writer) Int(n int64) {
 
 // Bulk writes a binary-safe string.
 func (w *Writer) Bulk(b []byte) {
+	n, from := len(b), len(w.buf)
+	if n >= 100 || from+n+16 > min(cap(w.buf), w.max) || w.tooLong {
+		w.anyBulk(b)
+		return
+	}
+	// Most strings are short, and a reply may have thousands of them.
+	to, head := w.buf[from:from+n+7], 4
+	to[0], to[1] = '$', '0'+byte(n)
+	if n >= 10 {
+		to[1], to[2], head = '0'+byte(n/10), '0'+byte(n%10), 5
+	}
+	to[head-2], to[head-1], to[head+n], to[head+n+1] = '\r', '\n', '\r', '\n'
+	w.buf = w.buf[:from+head+n+2]
+	copy(to[head:], b)
+}
+
+func (w *Writer) anyBulk(b []byte) {
 	if w.room(len(b) + 16) {
 		if len(b) > copyStep {
 			w.largeBulk(b)
