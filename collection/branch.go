@@ -1,7 +1,6 @@
 package collection
 
 import (
-	"bytes"
 	"encoding/binary"
 	"sort"
 )
@@ -101,37 +100,41 @@ func (p *page) childFor(after func(separator []byte) bool) int {
 	}
 }
 
-// childOfHash returns the offset of the child to which an item with a hash belongs in a tree by hash. It
-// starts to look where that child is if the hashes are spread evenly.
-func (p *page) childOfHash(hash uint64) int {
-	const size = hashSize + idSize
+// hashChild is the size of an item of a branch in a tree by hash.
+const hashChild = hashSize + idSize
+
+// hashAt returns the lowest hash that belongs to the i-th child, which is not the first one.
+func (p *page) hashAt(i int) uint64 { return binary.BigEndian.Uint64(p.b[pageHead+i*hashChild:]) >> 8 }
+
+// guessChild returns the number of the child to which a hash belongs if the hashes are spread evenly.
+func (p *page) guessChild(hash uint64) int {
 	if !p.has(sameLengths) || int(p.b[3]) != hashSize || int(p.b[4]) != idSize {
 		panic(ErrFormat)
 	}
 	n := p.len()
-	at := func(i int) uint64 { return binary.BigEndian.Uint64(p.b[pageHead+i*size:]) >> 8 }
-	low, high := uint64(0), uint64(1<<52-1) // those of the page are not known
+	low, high := uint64(0), uint64(1<<hashBits-1) // those of the page are not known
 	if n > 2 {
-		low, high = at(1), at(n-1)
+		low, high = p.hashAt(1), p.hashAt(n-1)
 	}
-	i := n - 1
-	if hash < low {
-		i = 0
-	} else if hash < high {
-		i = min(i, 1+int(float64(hash-low)/float64(high-low)*float64(n)))
+	switch {
+	case hash < low:
+		return 0
+	case hash >= high:
+		return n - 1
 	}
-	for i+1 < n && at(i+1) <= hash {
-		i++
-	}
-	for i > 0 && at(i) > hash {
-		i--
-	}
-	return pageHead + i*size
+	return min(n-1, 1+int(float64(int64(hash-low))/float64(int64(high-low))*float64(n)))
 }
 
-// childOf returns the offset of the child to which an item with a separator belongs.
-func (p *page) childOf(separator []byte) int {
-	return p.childFor(func(s []byte) bool { return bytes.Compare(s, separator) > 0 })
+// childOfHash returns the offset of the child to which an item with a hash belongs in a tree by hash.
+func (p *page) childOfHash(hash uint64) int {
+	i, n := p.guessChild(hash), p.len()
+	for i+1 < n && p.hashAt(i+1) <= hash {
+		i++
+	}
+	for i > 0 && p.hashAt(i) > hash {
+		i--
+	}
+	return pageHead + i*hashChild
 }
 
 // childAt returns the offset of the child that contains the i-th of n items, the number of items before

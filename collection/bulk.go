@@ -30,6 +30,7 @@ func (s *Set) Match(members []Member, f func(i int, score float64)) {
 
 // Match is Set.Match for sorted sets.
 func (z *SortedSet) Match(members []Member, f func(i int, score float64)) {
+	z.Settle()
 	t := &z.scores
 	if z.large() {
 		t = &z.members

@@ -29,6 +29,9 @@ func (h *Hash) Reset(body []byte) error {
 // Encoding returns what OBJECT ENCODING returns.
 func (h *Hash) Encoding() string { return h.encoding("listpack", "hashtable") }
 
+// Expect announces the fields of the next calls, which then are faster. It changes nothing.
+func (h *Hash) Expect(fields [][]byte) { h.fields.expect(fields) }
+
 // Get returns the value of a field.
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	if !h.fields.find(field) {

@@ -26,6 +26,7 @@ type run struct {
 	*rapid.T
 	lent  []loan
 	store pageStore
+	next  [][]byte // the next results of element
 }
 
 // pageStore stores pages outside of bodies.
@@ -36,6 +37,13 @@ func (s pageStore) Name() uint64 { return uint64(len(s)) + 1e6 }
 func (s pageStore) Read(name, page uint64) ([]byte, uint32) { return s[[2]uint64{name, page}], 0 }
 
 func (s pageStore) Ahead(uint64, []uint64) {}
+
+func (s pageStore) ReadAll(name uint64, pages []uint64, to []Stored) {
+	for i, page := range pages {
+		to[i].Bytes, to[i].Ref = s.Read(name, page)
+	}
+}
+
 func (s pageStore) Write(name, page uint64, _ uint32, b []byte) {
 	if s[[2]uint64{name, page}] = bytes.Clone(b); b == nil {
 		delete(s, [2]uint64{name, page})
@@ -66,6 +74,11 @@ func (r *run) upTo(n int) int { return rapid.IntRange(0, n).Draw(r.T, "number") 
 
 // element returns an element: often a short one or an integer, so that many collide.
 func (r *run) element() []byte {
+	if len(r.next) > 0 {
+		x := r.next[0]
+		r.next = r.next[1:]
+		return x
+	}
 	n := r.upTo(150)
 	switch r.upTo(19) {
 	case 0:
@@ -116,7 +129,7 @@ func (r *run) reopen(s subject) {
 func setSizes(t *testing.T, only, leaf, branch, scored int) {
 	old, most := sizes, mostInside
 	t.Cleanup(func() { sizes, mostInside = old, most })
-	mostInside = 500
+	mostInside, sizes.cached = 500, 2
 	sizes.only, sizes.leaf, sizes.branch, sizes.scored = only, leaf, branch, scored
 }
 
@@ -148,8 +161,17 @@ func testModel(t *rapid.T, s subject, store pageStore) {
 		t.Fatal(err)
 	}
 	for range rapid.IntRange(1, 200).Draw(t, "steps") {
-		s.step(r)
-		checkPages(t, s.base())
+		if x, ok := s.(interface{ Expect([][]byte) }); ok && len(r.next) == 0 && r.chance(5) {
+			var next [][]byte
+			for range r.upTo(mostExpected + 2) {
+				next = append(next, r.element())
+			}
+			r.next = next
+			x.Expect(next)
+		}
+		if s.step(r); r.chance(4) { // not always, because it makes the changes that are only noted
+			checkPages(t, s.base())
+		}
 		if r.chance(10) {
 			r.reopen(s)
 			checkPages(t, s.base())

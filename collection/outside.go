@@ -15,6 +15,14 @@ type Pages interface {
 	Write(name, page uint64, ref uint32, b []byte)
 	// Ahead announces pages that will be read. They are only valid during the call.
 	Ahead(name uint64, pages []uint64)
+	// ReadAll is Read for a few pages at once. It sets to[i] to pages[i].
+	ReadAll(name uint64, pages []uint64, to []Stored)
+}
+
+// Stored is what Pages.Read returns.
+type Stored struct {
+	Bytes []byte
+	Ref   uint32
 }
 
 // mostInside is the size of all pages together up to which they stay in the body, in bytes. Tests make

@@ -1,15 +1,15 @@
 package collection
 
 import (
-	"cmp"
 	"slices"
 )
 
 // pageTable finds pages by their numbers.
 type pageTable struct {
-	pages []*page
-	ids   []uint64 // of pages
-	slots []uint32 // a hash table, at most half full: 0, or 1 + an index in pages
+	pages  []*page
+	ids    []uint64 // of pages
+	slots  []uint32 // a hash table, at most half full: 0, or 1 + an index in pages
+	sorted []uint64 // memory for changed
 }
 
 // slot returns the slot of a number, or the empty one where it belongs.
@@ -52,12 +52,16 @@ func (t *pageTable) set(p *page) {
 
 // changed returns the changed, new and removed pages in the order of their numbers. It appends them to all.
 func (t *pageTable) changed(all []*page) []*page {
-	for _, p := range t.pages {
+	t.sorted = t.sorted[:0]
+	for i, p := range t.pages {
 		if p.dirty {
-			all = append(all, p)
+			t.sorted = append(t.sorted, t.ids[i])
 		}
 	}
-	slices.SortFunc(all, func(a, b *page) int { return cmp.Compare(a.id, b.id) })
+	slices.Sort(t.sorted)
+	for _, id := range t.sorted {
+		all = append(all, t.find(id))
+	}
 	return all
 }
 

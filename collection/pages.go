@@ -18,15 +18,17 @@ type pages struct {
 	edited  bool      // something was changed since the collection was opened
 	entries []byte    // the pages in the body, in the order of their numbers
 	bytes   []byte
-	store   Pages   // may be nil
-	name    uint64  // of the collection in store; 0 if its pages are in the body
-	pool    []*page // memory for the first loaded pages
-	taken   []*page // the first ones of pool, which are in use
-	order   []*page // memory for changed
+	store   Pages    // may be nil
+	name    uint64   // of the collection in store; 0 if its pages are in the body
+	pool    []*page  // memory for the first loaded pages
+	taken   []*page  // the first ones of pool, which are in use
+	order   []*page  // memory for changed
+	wanted  []uint64 // see want
+	stored  []Stored // memory for loadWanted
 }
 
 // keepPages bounds the memory that is kept for the next use, in pages.
-const keepPages = 128
+const keepPages = 256
 
 // reset removes all pages.
 func (s *pages) reset() {
@@ -35,7 +37,7 @@ func (s *pages) reset() {
 	if cap(s.order) > 2*keepPages {
 		s.order = nil
 	}
-	*s = pages{next: 1, open: s.open, pool: s.pool, order: s.order[:0]}
+	*s = pages{next: 1, open: s.open, pool: s.pool, order: s.order[:0], wanted: s.wanted, stored: s.stored}
 }
 
 // take returns a loaded page.
@@ -94,6 +96,35 @@ func (s *pages) load(id uint64) *page {
 		panic(ErrFormat)
 	}
 	return s.take(id, s.bytesOf(i))
+}
+
+// want notes a page for loadWanted.
+func (s *pages) want(id uint64) {
+	if s.name != 0 && s.open.find(id) == nil && !slices.Contains(s.wanted, id) {
+		s.wanted = append(s.wanted, id)
+	}
+}
+
+// loadWanted loads the noted pages together.
+func (s *pages) loadWanted() {
+	if len(s.wanted) < 2 || s.store == nil {
+		return
+	}
+	s.stored = slices.Grow(s.stored[:0], len(s.wanted))[:len(s.wanted)]
+	s.store.ReadAll(s.name, s.wanted, s.stored)
+	for i, x := range s.stored {
+		p := s.take(s.wanted[i], x.Bytes)
+		p.ref = x.Ref
+		s.keep(p)
+	}
+	clear(s.stored)
+}
+
+// keep makes load return p for its number, however many pages are loaded.
+func (s *pages) keep(p *page) {
+	if len(s.taken) == keepPages {
+		s.open.set(p)
+	}
 }
 
 // bytesOf returns the i-th page in the body.

@@ -1,6 +1,7 @@
 package collection
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"math/bits"
@@ -17,6 +18,9 @@ func putScore(b *[8]byte, score float64) []byte {
 }
 
 func readScore(b []byte) float64 {
+	if cap(b) >= 8 && len(b) <= 8 { // usually more of the page follows, which is masked
+		return math.Float64frombits(binary.BigEndian.Uint64(b[:8]) &^ (math.MaxUint64 >> (8 * len(b))))
+	}
 	var all [8]byte
 	copy(all[:], b)
 	return math.Float64frombits(binary.BigEndian.Uint64(all[:]))
@@ -69,6 +73,52 @@ func scoreBetween(a, b *item) []byte {
 		n++
 	}
 	return append(s, b.key[:min(n|7+1, len(b.key))]...)
+}
+
+// childOfScore returns the offset of the child of a branch to which a member with a score belongs.
+func (p *page) childOfScore(member []byte, score float64) int {
+	want := sortable(score)
+	after := func(separator []byte) bool {
+		x := binary.BigEndian.Uint64(separator)
+		return x > want || x == want && bytes.Compare(separator[8:], member) > 0
+	}
+	if p.has(sameLengths) {
+		return p.childFor(after)
+	}
+	// This is childFor without calls, because most of the time of ZADD would be spent in them.
+	b, last := p.b, pageHead
+	_, _, off := p.bounds(last)
+	for off < len(b) {
+		k, v, next := off+2, off+2+int(b[off]), off+2+int(b[off])+childSize
+		if b[off] == 255 {
+			k, v, next = p.bounds(off)
+		}
+		if after(b[k:v]) {
+			break
+		}
+		last, off = off, next
+	}
+	return last
+}
+
+// findScore returns the offset of a member with a score in a leaf, or where it would be inserted.
+func (p *page) findScore(member []byte, score float64) int {
+	before := func(m []byte, s float64) bool { return s < score || s == score && bytes.Compare(m, member) < 0 }
+	if p.has(sameLengths) {
+		return p.searchScore(before)
+	}
+	b, off := p.b, pageHead // as in childOfScore
+	for off < len(b) {
+		k, v, next := off+2, off+2+int(b[off]), off+2+int(b[off])+int(b[off+1])
+		if b[off] == 255 {
+			k, v, next = p.bounds(off)
+		}
+		if !before(b[k:v], readScore(b[v:next])) {
+			break
+		}
+		off = next
+	}
+	return off
 }
 
 // searchScore returns the offset of the first member of a leaf for which before is false.

@@ -28,6 +28,9 @@ func (s *Set) Reset(body []byte) error {
 // Encoding returns what OBJECT ENCODING returns. A set of integers has no limit for their size.
 func (s *Set) Encoding() string { return s.encoding("intset", "hashtable") }
 
+// Expect is Hash.Expect for members.
+func (s *Set) Expect(members [][]byte) { s.members.expect(members) }
+
 // Has reports whether a member is in the set.
 func (s *Set) Has(member []byte) bool { return s.members.find(member) }
 

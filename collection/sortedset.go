@@ -1,7 +1,6 @@
 package collection
 
 import (
-	"bytes"
 	"iter"
 )
 
@@ -12,6 +11,7 @@ type SortedSet struct {
 	scores  tree    // members with their scores, by score
 	members tree    // the same by the hash of the member, once scores has several pages
 	buffer  [8]byte // for an encoded score
+	pending pending
 }
 
 // OpenSortedSet opens the sorted set with a body. nil is the body of an empty one.
@@ -28,6 +28,7 @@ func (z *SortedSet) Reset(body []byte) error {
 		z.members.order, z.members.flags = byHash, hasValues
 	}
 	z.Limit(128, 64)
+	z.pending.reset()
 	return z.open(body)
 }
 
@@ -37,20 +38,29 @@ func (z *SortedSet) Encoding() string { return z.encoding("listpack", "skiplist"
 // large reports whether the tree by member exists.
 func (z *SortedSet) large() bool { return z.scores.root.has(branches) }
 
+// Expect is Hash.Expect for members.
+func (z *SortedSet) Expect(members [][]byte) {
+	if z.settleMembers(); z.large() {
+		z.members.expect(members)
+	}
+}
+
 // Rank returns the position of a member.
 func (z *SortedSet) Rank(member []byte) (i int64, ok bool) {
 	score, ok := z.Score(member)
 	if !ok {
 		return -1, false
 	}
-	z.seek(member, score)
+	z.settleScores()
+	z.seekLeaf(member, score)
+	z.scores.at.off = z.scores.at.leaf.findScore(member, score)
 	return z.scores.rank(&z.scores.at), true
 }
 
 // Score returns the score of a member.
 func (z *SortedSet) Score(member []byte) (score float64, ok bool) {
 	p, off := &z.scores.root, 0
-	if z.large() {
+	if z.settleMembers(); z.large() {
 		ok = z.members.find(member)
 		p, off = z.members.at.leaf, z.members.at.off
 	} else {
@@ -73,23 +83,20 @@ func (z *SortedSet) Set(member []byte, score float64) (added bool) {
 }
 
 // Update sets the score of a member to what f returns for its old one. The new one must not be NaN. If ok is
-// false, nothing changes.
+// false, nothing changes. Like those of Set and Remove, the member must not change until the transaction ends.
 func (z *SortedSet) Update(member []byte, f func(old float64, exists bool) (score float64, ok bool)) {
 	old, found := z.Score(member)
 	score, ok := f(old, found)
 	if !ok || found && old == score {
 		return
 	}
-	value := putScore(&z.buffer, score)
 	if z.large() {
-		z.members.put(member, value, found)
+		z.members.put(member, putScore(&z.buffer, score), found)
 	}
 	if found {
-		z.seek(member, old)
-		z.scores.remove(1)
+		z.changeScores(member, old, true)
 	}
-	z.seek(member, score)
-	z.scores.insert(member, value)
+	z.changeScores(member, score, false)
 	switch t := &z.members; {
 	case z.large() && t.n == 0:
 		t.clear()
@@ -115,18 +122,17 @@ func (z *SortedSet) Remove(member []byte) bool {
 	if z.large() {
 		z.members.remove(1)
 	}
-	z.seek(member, score)
-	z.scores.remove(1)
+	z.changeScores(member, score, true)
 	return true
 }
 
 // Delete removes n members from position i on.
 func (z *SortedSet) Delete(i, n int64) {
-	if z.large() {
+	if z.settleScores(); z.large() {
 		left := n
 		z.scores.walk(i, func(member, _ []byte) bool {
-			if left > 0 && z.members.find(member) {
-				z.members.remove(1)
+			if left > 0 {
+				z.dropMember(member)
 			}
 			left--
 			return left > 0
@@ -136,42 +142,42 @@ func (z *SortedSet) Delete(i, n int64) {
 		z.scores.seek(&z.scores.at, i)
 		n -= z.scores.remove(n)
 	}
+	if !z.scores.many() {
+		z.settleMembers()
+	}
 }
 
 // Pop removes the member at a position. First it calls f with the member, which f must not keep.
 func (z *SortedSet) Pop(i int64, f func(member []byte, score float64)) {
+	z.settleScores()
 	t := &z.scores
 	t.seek(&t.at, i)
 	member, value, _ := t.at.leaf.view(t.at.off)
 	f(member, readScore(value))
-	if z.large() && z.members.find(member) {
-		z.members.remove(1)
+	if z.large() {
+		z.dropMember(member)
 	}
 	t.remove(1)
 }
 
 // At returns the member at a position.
 func (z *SortedSet) At(i int64) (member []byte, score float64) {
+	z.settleScores()
 	member, value := z.scores.item(i)
 	return member, readScore(value)
 }
 
-// seek moves to a member with a score, or to where it would be inserted.
-func (z *SortedSet) seek(member []byte, score float64) {
-	t, space := &z.scores, [64]byte{}
+// seekLeaf moves to the leaf to which a member with a score belongs.
+func (z *SortedSet) seekLeaf(member []byte, score float64) {
+	t := &z.scores
 	t.top(&t.at)
-	if z.large() {
-		s := append(appendSortable(space[:0], score), member...)
-		t.down(&t.at, func(p *page) int { return p.childOf(s) })
-	}
-	t.at.off = t.at.leaf.searchScore(func(m []byte, s float64) bool {
-		return s < score || s == score && bytes.Compare(m, member) < 0
-	})
+	t.down(&t.at, func(p *page) int { return p.childOfScore(member, score) })
 }
 
 // Search returns the number of members for which before is true. These must be the first ones. before
 // is also called for members that do not exist, so it must depend on the order only.
 func (z *SortedSet) Search(before func(member []byte, score float64) bool) int64 {
+	z.settleScores()
 	t := &z.scores
 	t.top(&t.at)
 	t.down(&t.at, func(p *page) int {
@@ -184,6 +190,7 @@ func (z *SortedSet) Search(before func(member []byte, score float64) bool) int64
 // From returns the members from position i to the end. The sorted set must not change meanwhile.
 func (z *SortedSet) From(i int64) iter.Seq2[[]byte, float64] {
 	return func(yield func([]byte, float64) bool) {
+		z.settleScores()
 		z.scores.walk(i, func(member, value []byte) bool { return yield(member, readScore(value)) })
 	}
 }
@@ -192,12 +199,14 @@ func (z *SortedSet) From(i int64) iter.Seq2[[]byte, float64] {
 // meanwhile.
 func (z *SortedSet) Back(i int64) iter.Seq2[[]byte, float64] {
 	return func(yield func([]byte, float64) bool) {
+		z.settleScores()
 		z.scores.walkBack(i, func(member, value []byte) bool { return yield(member, readScore(value)) })
 	}
 }
 
 // Scan is Hash.Scan for members and their scores.
 func (z *SortedSet) Scan(cursor uint64, count int64, f func(member []byte, score float64)) (next uint64) {
+	z.Settle()
 	t := &z.scores
 	if z.large() {
 		t = &z.members

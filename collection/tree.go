@@ -3,6 +3,7 @@ package collection
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 )
 
 // tree is a B+ tree of items. Its leaves contain the items, its branches the number of items below
@@ -21,6 +22,8 @@ type tree struct {
 	root  page
 	n     int64 // number of items
 	at    place // where insert, replace and remove work
+
+	expected expected
 }
 
 type order uint8
@@ -51,6 +54,7 @@ const maxDepth = 32
 func (t *tree) reset(pages *pages) {
 	t.pages, t.n = pages, 0
 	t.root.reset(nil)
+	t.expected.forget()
 }
 
 // open sets the root. If that is not the only page, the caller sets the number of items.
@@ -143,8 +147,9 @@ func (t *tree) rank(at *place) int64 {
 func (t *tree) find(key []byte) (found bool) {
 	t.top(&t.at)
 	if t.root.has(branches) {
-		hash := t.pages.hash(key)
-		t.down(&t.at, func(p *page) int { return p.childOfHash(hash) })
+		if hash := t.pages.hash(key); !t.resume(slices.Index(t.expected.hashes, hash)) {
+			t.down(&t.at, func(p *page) int { return p.childOfHash(hash) })
+		}
 	}
 	t.at.off, found = t.at.leaf.find(key)
 	return found

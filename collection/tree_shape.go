@@ -9,9 +9,10 @@ import (
 var sizes = struct {
 	only   int // the only page of a collection, and all leaves of lists
 	leaf   int
-	branch int // eight times this in a tree by hash, whose branches rarely change
-	scored int // number of members of a sorted set with a single page
-}{4096, 1024, 1024, 128}
+	branch int   // eight times this in a tree by hash, whose branches rarely change
+	scored int   // number of members of a sorted set with a single page
+	cached int64 // number of items up to which a tree probably is in the processor's caches
+}{4096, 1024, 1024, 128, 4096}
 
 // minBranch is the number of children below which a branch is not split, however long the separators
 // are.
@@ -64,7 +65,7 @@ func (t *tree) split(w where) {
 		if len(parts) == 1 {
 			return
 		}
-		if p == &t.root {
+		if t.expected.forget(); p == &t.root {
 			t.grow(parts)
 			return
 		}
@@ -192,6 +193,7 @@ func (t *tree) shrink() {
 	for d := len(t.at.path) - 1; d >= 0; d-- {
 		s := t.at.path[d]
 		if p.len() == 0 {
+			t.expected.forget()
 			t.pages.free(p.id)
 			t.pages.change(s.page)
 			s.page.remove(s.off, 1)
@@ -221,6 +223,7 @@ func (t *tree) merge(s step) bool {
 		flags = branches | hasValues
 		items[a.len()].key, _, _ = s.page.item(right)
 	}
+	t.expected.forget()
 	t.pages.change(a)
 	t.addCount(s.page, left, b.count())
 	s.page.remove(right, 1)

@@ -226,8 +226,8 @@ func (a scored) compare(b scored) int {
 func (m *sortedSetModel) step(r *run) {
 	member := r.element()
 	i := slices.IndexFunc(m.want, func(x scored) bool { return x.member == string(member) })
-	switch r.upTo(9) {
-	case 0, 1, 2, 3, 4:
+	switch r.upTo(12) {
+	case 0, 1, 2, 3, 4, 11, 12:
 		x := scored{string(member), score(r)}
 		r.same("Set", m.Set(member, x.score), i < 0)
 		if i >= 0 {
@@ -265,6 +265,11 @@ func (m *sortedSetModel) step(r *run) {
 		r.same("Search", got, want)
 	case 9:
 		m.compare(r)
+	case 10:
+		for range r.upTo(min(len(m.want), 5)) {
+			m.Pop(0, func(member []byte, score float64) { r.same("Pop", scored{string(member), score}, m.want[0]) })
+			m.want = m.want[1:]
+		}
 	}
 	r.same("Len", m.Len(), len(m.want))
 }

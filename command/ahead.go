@@ -26,6 +26,11 @@ type ahead struct {
 type hint struct {
 	row *row       // nil if nothing is known
 	key engine.Key // the key at row.first; Name is nil if it is unknown
+
+	// The other fields are only set if there is a key.
+	mode    engine.Mode // of its transaction
+	repeats bool        // the command before has the same key
+	joins   bool        // it can run together with others: see joined
 }
 
 // Ahead implements resp.Worker.
@@ -47,16 +52,16 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 			continue
 		}
 		h.row = r
-		if !r.oneKey() || len(args) <= r.first {
+		if !r.oneKey() || len(args) <= r.first || !r.arityOK(len(args)) {
 			continue
 		}
-		name := args[r.first]
-		if last := a.hints[max(i-1, 0)].key.Name; last != nil && bytes.Equal(name, last) {
-			h.key = a.hints[i-1].key
-			h.key.Name = name
-			continue
+		name, last := args[r.first], &a.hints[max(i-1, 0)].key
+		h.mode, h.joins, h.repeats = r.mode(args), r.has(joins), last.Name != nil && bytes.Equal(name, last.Name)
+		if h.repeats {
+			h.key.Slot, h.key.Space, h.key.Hash, h.key.Name = last.Slot, last.Space, last.Hash, name
+		} else {
+			replica.SetKey(&h.key, database, name)
 		}
-		h.key = replica.KeyIn(database, name)
 	}
 }
 
@@ -72,8 +77,8 @@ func (w *worker) prefetch() {
 	for i := a.next; i < a.ready; i++ {
 		h := &a.hints[i]
 		switch {
-		case h.key.Name == nil || i > a.next && h.key.Hash == a.hints[i-1].key.Hash:
-		case h.row.isMetaOnly(a.cmds[i]):
+		case h.key.Name == nil || h.repeats:
+		case h.mode == replica.MetaOnly:
 			a.keys = append(a.keys, h.key)
 		default:
 			a.reads = append(a.reads, h.key)

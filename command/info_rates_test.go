@@ -115,7 +115,7 @@ func TestHistogramUpTo(t *testing.T) {
 	for range 2000 {
 		d := time.Duration(rnd.Int64N(1 << rnd.IntN(38)))
 		all = append(all, d)
-		h.add(d)
+		h.add(d, 1)
 	}
 	for exp := range 38 {
 		bound := time.Duration(1<<exp - 1)

@@ -7,122 +7,176 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// joined runs commands of a pipeline that follow one another and use the same key as one transaction.
-// Finding the value, storing it and writing it to a log is most of the work of commands such as LPUSH and
-// INCR, and is done once for all of them. If one of them fails, nothing has changed. Then those before it
-// run again without it.
+// joined runs simple commands of a pipeline that follow one another. The checks of the first one hold for
+// all, and the clock is read once.
+//
+// Those that follow one another and use the same key are one transaction. Finding the value, storing it and
+// writing it to a log is most of the work of commands such as LPUSH and INCR, and is done once for all of
+// them. If one of them fails, nothing has changed. Then those before it run again without it.
 type joined struct {
-	call *call
-	cmds [][][]byte
-	rows []*row
-	ran  int      // number of commands that have run
-	rest []sample // of the commands after the first one
+	call    *call
+	hints   []hint     // of the commands of the transaction
+	cmds    [][][]byte // their words
+	ran     int        // number of them that have run
+	found   bool       // their key has a value
+	samples []sample   // of the commands of all transactions
+	members [][]byte   // memory for expect
 }
 
-// Bounds for the time that other clients wait for the locks of such a transaction: the words of its
+// Bounds for the time that other clients wait for the locks of a transaction: the words of its
 // commands, and the bytes of its replies.
 const (
 	mostWords   = 1024
 	mostReplied = 64 << 10
 )
 
+// joinedTime is longer than commands that run together usually take. If the slow log wants shorter times,
+// each command runs by itself.
+const joinedTime = 100 * time.Microsecond
+
 // join runs a command together with those after it. It returns false if there is nothing to join.
 // Then nothing has happened.
 func (w *worker) join(c *call) bool {
-	j := &w.joined
-	for n := w.following(c); n > 1; n = j.ran {
-		j.call, j.rows, j.cmds, j.ran = c, append(j.rows[:0], c.row), append(j.cmds[:0], c.args), 0
-		for i := range n - 1 {
-			j.rows = append(j.rows, w.ahead.hints[w.ahead.next+i].row)
-			j.cmds = append(j.cmds, w.ahead.cmds[w.ahead.next+i])
-		}
-		if w.tryJoined(c) {
-			return true
-		}
-		if j.ran == n {
-			return false // all have run, but they cannot be stored, or not now: c runs alone
-		}
-	}
-	return false
-}
-
-// following returns the number of commands that can run together from c on.
-func (w *worker) following(c *call) int {
-	a, s := &w.ahead, w.srv
-	if a.next >= len(a.hints) || a.hints[a.next].key.Hash != c.key.Hash || !c.row.has(joins) || c.key.Name == nil || c.events != nil || !c.s.Replies() ||
-		len(c.cl.inflight.keys) > 0 || s.coordinator != nil || s.waits.awaited.Load() > 0 || s.monitors.any() ||
-		c.s.Input() >= engine.Large {
-		return 0
-	}
-	// Handlers of strings do not see collections that are open.
-	n, words, mode, onStrings := 1, len(c.args), c.row.mode(c.args), !c.row.has(alone)
-	for i := a.next; i < len(a.hints); i++ {
-		h, args := &a.hints[i], a.cmds[i]
-		words += len(args)
-		if h.row == nil || !h.row.has(joins) || h.key.Name == nil || !h.key.Is(&c.key) || !h.row.arityOK(len(args)) ||
-			h.row.mode(args) != mode || h.row.has(alone) == onStrings || h.row.has(denyoom) && !c.row.has(denyoom) || words > mostWords {
-			break
-		}
-		n++
-	}
-	return n
-}
-
-// tryJoined runs the transaction. It returns false if it has changed nothing.
-func (w *worker) tryJoined(c *call) bool {
-	j, row, args := &w.joined, c.row, c.args
-	c.now, c.txn, c.from, c.joined = w.srv.store.Now(c.wall), w.txn, c.w.Len(), true
-	c.txn.Reset(w.srv.store, row.mode(args), c.now, j)
-	c.keys = append(c.keys[:0], c.txn.Key(c.key))
-	ok := w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed
-	c.row, c.args, c.joined = row, args, false
-	if !ok {
-		c.w.Truncate(c.from)
-		c.keys, c.failed, c.opened, j.rest = c.keys[:0], false, c.opened[:0], j.rest[:0]
+	a, row, args, key := &w.ahead, c.row, c.args, c.key
+	if a.next >= len(a.hints) || !a.hints[a.next].joins || !a.hints[a.next-1].joins || key.Name == nil || !w.mayJoin(c) {
 		return false
 	}
-	c.cl.last.Store(j.rows[j.ran-1])
-	if c.txn.Changes() > 0 {
-		w.changed += int64(j.ran - 1)
+	first, mark := a.next-1, c.w.Len()
+	c.now, c.txn, c.joined, w.joined.call = w.srv.store.Now(c.wall), w.txn, true, c
+	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && w.unobserved(); {
+		if a.next >= a.ready {
+			w.prefetch()
+		}
+		if !w.joinNext(c) {
+			break
+		}
 	}
-	w.ended(c, c.from)
-	w.srv.wake(c.txn, nil) // clients may have begun to wait after following has looked
-	c.s.Skip(j.ran - 1)
-	w.ahead.next += j.ran - 1
+	c.row, c.args, c.joined = row, args, false
+	c.keys, c.failed, c.opened = c.keys[:0], false, c.opened[:0]
+	n := a.next - first
+	if n == 0 {
+		a.next++
+		return false
+	}
+	c.s.Skip(n - 1)
+	w.noteJoined(c, n)
 	return true
+}
+
+// mayJoin reports whether the client's commands may run together.
+func (w *worker) mayJoin(c *call) bool {
+	return w.srv.coordinator == nil && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
+		!w.srv.Settings().logsSlow(joinedTime)
+}
+
+// unobserved reports whether no other client could tell that commands run together.
+func (w *worker) unobserved() bool {
+	s := w.srv
+	return s.waits.awaited.Load() == 0 && !s.monitors.any() && s.pause.kind.Load() == int32(pauseNothing) &&
+		s.Settings().Events == ""
+}
+
+// joinNext runs the next commands that use the same key. It returns false if the first of them must run
+// by itself.
+func (w *worker) joinNext(c *call) bool {
+	a, j := &w.ahead, &w.joined
+	h := &a.hints[a.next]
+	if !h.joins || h.row.has(denyoom) && w.srv.outOfMemory(0) {
+		return false
+	}
+	for n := a.sameKey(); ; n = j.ran {
+		j.hints, j.cmds, j.ran = a.hints[a.next:a.next+n], a.cmds[a.next:a.next+n], 0
+		c.from, c.keys = c.w.Len(), append(c.keys[:0], 0)
+		c.txn.ResetFor(&h.key, w.srv.store, h.mode, c.now, j)
+		if w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
+			break
+		}
+		c.w.Truncate(c.from)
+		if j.ran == 0 || j.ran == n { // all have run, but they cannot be stored, or not now
+			return false
+		}
+	}
+	w.dependsOn(c.cl, c.txn.Pos(), c.txn.Writes())
+	w.changed += int64(j.ran * c.txn.Changes())
+	if len(c.txn.Marked()) > 0 {
+		w.srv.wake(c.txn, nil) // clients have begun to wait after unobserved has looked
+	}
+	for i := range j.ran {
+		j.count(j.hints[i].row)
+	}
+	a.next += j.ran
+	return true
+}
+
+// sameKey returns the number of commands from the next one on that can be one transaction.
+func (a *ahead) sameKey() int {
+	first, words := &a.hints[a.next], len(a.cmds[a.next])
+	for i := a.next + 1; i < len(a.hints); i++ {
+		h := &a.hints[i]
+		words += len(a.cmds[i])
+		// Handlers of strings do not see collections that are open.
+		if !h.repeats || !h.joins || h.mode != first.mode || h.row.has(alone) != first.row.has(alone) ||
+			h.row.has(denyoom) && !first.row.has(denyoom) || words > mostWords {
+			return i - a.next
+		}
+	}
+	return len(a.hints) - a.next
 }
 
 // Decide implements replica.Step.
 func (j *joined) Decide(t *replica.Txn) {
 	c := j.call
 	c.w.Truncate(c.from)
-	c.opened, c.failed, c.hits, c.misses, j.ran, j.rest = c.opened[:0], t.Corrupt(0), 0, 0, 0, j.rest[:0]
-	for i := 0; i < len(j.cmds) && !c.failed && c.w.Len()-c.from < mostReplied && !t.Collections().Full(); i++ {
-		c.row, c.args = j.rows[i], j.cmds[i]
-		if c.handle(); c.failed {
-			t.Abandon()
-			return
-		}
-		j.ran++
-		x := sample{row: c.row}
-		if c.row.has(readonly) {
-			x.hits, x.misses = int32(bit(t.Exists(0))), int32(bit(!t.Exists(0)))
-		}
-		if i == 0 {
-			c.hits, c.misses = x.hits, x.misses
-		} else {
-			j.rest = append(j.rest, x)
-		}
-		if len(c.opened) > 0 && c.opened[0].value.Changed() && isMissing(c.opened[0].kind, c.opened[0].value) {
-			break // the key is gone with its expiry, and the next command may create another one
-		}
+	c.opened, c.failed, j.ran, j.found = c.opened[:0], t.Corrupt(0), 0, t.Exists(0)
+	if c.failed {
+		return
 	}
-	if len(c.opened) > 0 {
+	if j.handle(t); !c.failed && len(c.opened) > 0 {
 		c.store()
 	}
 	if c.failed {
 		t.Abandon()
 	}
+}
+
+// handle runs the handlers until one fails, or until the transaction is large.
+func (j *joined) handle(t *replica.Txn) {
+	c := j.call
+	defer c.recover()
+	for i := range j.cmds {
+		c.row, c.args, c.mark = j.hints[i].row, j.cmds[i], c.w.Len()
+		if i%prefetchKeys == 1 && len(c.opened) > 0 {
+			j.expect(c.opened[0], i)
+		}
+		if c.row.run(c); c.failed {
+			return
+		}
+		if j.ran++; c.w.Len()-c.from >= mostReplied {
+			return
+		}
+		// If the key is gone with its expiry, the next command may create another one.
+		if o := c.opened; len(o) > 0 && (isMissing(o[0].kind, o[0].value) && o[0].value.Changed() || t.Collections().Full()) {
+			return
+		}
+	}
+}
+
+// expect tells a collection which members the commands from the i-th on will use, so that it waits for the
+// memory of all of them at once.
+func (j *joined) expect(o opened, i int) {
+	v, ok := o.value.(interface{ Expect(members [][]byte) })
+	if !ok {
+		return
+	}
+	for end := min(i+prefetchKeys, len(j.cmds)); i < end; i++ {
+		if at, args := j.hints[i].row.member, j.cmds[i]; at != 0 {
+			j.members = append(j.members, args[(at+len(args))%len(args)])
+		}
+	}
+	members := j.members
+	j.members = j.members[:0]
+	defer clear(members) // they would keep an input buffer alive
+	v.Expect(members)
 }
 
 // Done implements replica.Step.
@@ -135,15 +189,30 @@ func (c *call) separate() {
 	}
 }
 
-// share records the commands after the first one, which have taken an equal part of the time. It returns
-// that of the first one.
-func (w *worker) share(took time.Duration) time.Duration {
-	j := &w.joined
-	took /= time.Duration(len(j.rest) + 1)
-	for _, x := range j.rest {
-		x.took = took
+// count counts a command of the transaction.
+func (j *joined) count(r *row) {
+	n := len(j.samples)
+	if n == 0 || j.samples[n-1].row != r {
+		j.samples, n = append(j.samples, sample{row: r, more: -1}), n+1
+	}
+	x := &j.samples[n-1]
+	x.more++
+	if r.has(readonly) {
+		x.hits, x.misses = x.hits+int32(bit(j.found)), x.misses+int32(bit(!j.found))
+	}
+}
+
+// noteJoined records n commands from c on, which have taken an equal part of the time. If they were slow
+// together, the slow log shows the first one.
+func (w *worker) noteJoined(c *call, n int) {
+	j, took := &w.joined, w.lap()
+	for _, x := range j.samples {
+		x.took = took / time.Duration(n)
 		w.sample(x)
 	}
-	j.rest = j.rest[:0]
-	return took
+	if last := j.samples[len(j.samples)-1].row; last != c.row {
+		c.cl.last.Store(last)
+	}
+	j.samples = j.samples[:0]
+	w.noteSlow(c, took)
 }

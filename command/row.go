@@ -84,6 +84,8 @@ type row struct {
 	keys              keysFunc
 	target            targetFunc // nil if all keys are in the connection's database
 	access            string     // what the command does to its keys: "RO access", "RW access update", …
+	// member is the position of a word that names a member or field of the key (negative: from the end), or 0.
+	member int
 	// reads reports whether a metaOnly command with these words reads old values after all. nil:
 	// never.
 	reads func(args [][]byte) bool

@@ -13,16 +13,16 @@ func setRows() []row {
 		size    = "O(N) with a set of N members."
 	)
 	return append([]row{
-		{name: "sadd", arity: -3, flags: write | denyoom | fast | joins, access: "RW insert", run: cmdSAdd,
+		{name: "sadd", arity: -3, member: 2, flags: write | denyoom | fast | joins, access: "RW insert", run: cmdSAdd,
 			since: "1.0.0", complexity: members, syntax: "key member...",
 			summary: "Adds members to a set, and returns how many are new."},
-		{name: "srem", arity: -3, flags: write | fast | joins, access: "RW delete", run: cmdSRem,
+		{name: "srem", arity: -3, member: 2, flags: write | fast | joins, access: "RW delete", run: cmdSRem,
 			since: "1.0.0", complexity: members, syntax: "key member...",
 			summary: "Removes members from a set, and returns how many it had."},
-		{name: "sismember", arity: 3, flags: readonly | fast | joins, access: "RO", run: cmdSIsMember,
+		{name: "sismember", arity: 3, member: 2, flags: readonly | fast | joins, access: "RO", run: cmdSIsMember,
 			since: "1.0.0", complexity: "O(1)", syntax: "key member",
 			summary: "Returns whether a set has a member."},
-		{name: "smismember", arity: -3, flags: readonly | fast | joins, access: "RO access", run: cmdSMIsMember,
+		{name: "smismember", arity: -3, member: 2, flags: readonly | fast | joins, access: "RO access", run: cmdSMIsMember,
 			since: "6.2.0", complexity: members, syntax: "key member...",
 			summary: "Returns for each member whether a set has it."},
 		{name: "scard", arity: 2, flags: readonly | fast | joins, access: "RO", run: cmdSCard,

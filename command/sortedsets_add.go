@@ -2,6 +2,7 @@ package command
 
 import (
 	"math"
+	"slices"
 
 	"github.com/rldb/rldb/collection"
 )
@@ -32,7 +33,7 @@ func (o *zadd) run(c *call) {
 	case o.incr && len(pairs) > 2:
 		c.fail("ERR INCR option supports a single increment-element pair")
 	}
-	members := make([]collection.Member, 0, len(pairs)/2)
+	members := slices.Grow(make([]collection.Member, 0, 1), len(pairs)/2) // one needs no allocation
 	for i := first; i < len(c.args) && !c.failed; i += 2 {
 		members = append(members, collection.Member{Name: c.args[i+1], Score: c.floatArg(i)})
 	}

@@ -12,11 +12,29 @@ func (c *call) floatArg(i int) float64 { return c.floatOr(i, errNotFloat) }
 
 // floatOr returns argument i as a floating-point number. wrong is the error if it is not one.
 func (c *call) floatOr(i int, wrong string) float64 {
+	if f, ok := smallWhole(c.args[i]); ok {
+		return f
+	}
 	f, inRange, ok := parseFloat(string(c.args[i]))
 	if !inRange || !ok {
 		c.fail(wrong)
 	}
 	return f
+}
+
+// smallWhole is a shortcut for the most common scores: it parses up to 15 digits.
+func smallWhole(b []byte) (f float64, ok bool) {
+	if len(b) == 0 || len(b) > 15 {
+		return 0, false
+	}
+	n := int64(0)
+	for _, digit := range b {
+		if digit-'0' > 9 {
+			return 0, false
+		}
+		n = n*10 + int64(digit-'0')
+	}
+	return float64(n), true
 }
 
 // parseFloat parses a number as C's strtod does. It accepts decimals, exponents, hexadecimal
@@ -57,6 +75,8 @@ func appendFloat(b []byte, f float64) []byte {
 		return append(b, "inf"...)
 	case math.IsInf(f, -1):
 		return append(b, "-inf"...)
+	case f >= 1 && f < 1e15 && f == math.Trunc(f):
+		return strconv.AppendInt(b, int64(f), 10) // the same, but faster
 	}
 	return strconv.AppendFloat(b, f, 'g', 17, 64)
 }
@@ -71,7 +91,7 @@ func (c *call) replyFloat(f float64) {
 // RESP2.
 func (c *call) replyNumber(text []byte) {
 	if c.w.Proto() == 3 {
-		c.w.Raw(append(append([]byte{','}, text...), "\r\n"...))
+		c.w.Raw(append(append(append(make([]byte, 0, 40), ','), text...), "\r\n"...))
 		return
 	}
 	c.w.Bulk(text)

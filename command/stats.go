@@ -9,13 +9,14 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// sample is the outcome of one command.
+// sample is the outcome of one command, or of several calls of it that have succeeded.
 type sample struct {
-	row      *row // nil for an unknown command
-	took     time.Duration
-	code     string // code of the error reply
-	failed   bool   // executed, but replied an error
-	rejected bool   // not executed
+	row      *row          // nil for an unknown command
+	took     time.Duration // by each call
+	more     int32         // number of calls after the first one
+	code     string        // code of the error reply
+	failed   bool          // executed, but replied an error
+	rejected bool          // not executed
 
 	hits, misses int32 // keys looked up
 }
@@ -62,18 +63,19 @@ func (s *stats) add(batch []sample) {
 			r.rejected++
 			continue
 		}
-		s.calls++
+		n := 1 + int64(x.more)
+		s.calls += n
 		s.hits += int64(x.hits)
 		s.misses += int64(x.misses)
-		r.calls++
-		r.time += x.took
+		r.calls += n
+		r.time += time.Duration(n) * x.took
 		if x.failed {
 			r.failed++
 		}
 		if r.hist == nil {
 			r.hist = new(histogram)
 		}
-		r.hist.add(x.took)
+		r.hist.add(x.took, n)
 	}
 }
 
@@ -138,10 +140,10 @@ type histogram struct {
 	buckets [36*8 + 8]int64
 }
 
-func (h *histogram) add(d time.Duration) {
-	h.count++
-	h.sum += d
-	h.buckets[bucketOf(d)]++
+func (h *histogram) add(d time.Duration, times int64) {
+	h.count += times
+	h.sum += time.Duration(times) * d
+	h.buckets[bucketOf(d)] += times
 }
 
 func bucketOf(d time.Duration) int {

@@ -56,7 +56,7 @@ func partRows() []row {
 		{name: "append", arity: 3, flags: write | denyoom | fast | partly, access: "RW insert", run: cmdAppend,
 			since: "2.0.0", complexity: "O(N), N being the new length.", syntax: "key value",
 			summary: "Appends bytes to the value of a key. A missing key counts as empty."},
-		{name: "strlen", arity: 2, flags: readonly | fast | joins | partly, access: "RO", run: cmdStrLen,
+		{name: "strlen", arity: 2, flags: readonly | fast | partly, access: "RO", run: cmdStrLen,
 			since: "2.2.0", complexity: "O(1)", syntax: "key",
 			summary: "Returns the length of a key's value in bytes."},
 		{name: "getrange", arity: 4, flags: readonly | partly, access: "RO access", run: cmdGetRange,

@@ -207,6 +207,9 @@ func (w *worker) reject(c *call, text string) {
 
 // execute runs a command and measures its time.
 func (w *worker) execute(c *call) resp.Verdict {
+	if w.join(c) {
+		return resp.Done
+	}
 	r := c.row
 	mark := c.w.Len()
 	if r.onValues() {
@@ -218,13 +221,17 @@ func (w *worker) execute(c *call) resp.Verdict {
 		c.now = w.srv.store.Now(c.wall)
 		r.run(c)
 	}
-	end := time.Since(w.began)
-	took := w.share(end - w.spent)
-	w.spent = end
-	if !c.pending {
+	if took := w.lap(); !c.pending {
 		w.executed(c, took, mark)
 	}
 	return resp.Done
+}
+
+// lap reads the clock at the end of a command, and returns the time since the end of the previous one.
+func (w *worker) lap() time.Duration {
+	before := w.spent
+	w.spent = time.Since(w.began)
+	return w.spent - before
 }
 
 // noteChanges reports the number of changed keys to the store.
@@ -265,17 +272,19 @@ func (w *worker) executed(c *call, took time.Duration, mark int) {
 	if c.called != nil {
 		w.calledByScript(c)
 	}
-	if set := w.srv.Settings(); !r.has(skipSlowlog) && (set.logsSlow(took) || set.tracksLatency(took)) {
-		w.srv.slow(slowEntryOf(c), r, took)
+	w.noteSlow(c, took)
+}
+
+// noteSlow records a command if it was slow.
+func (w *worker) noteSlow(c *call, took time.Duration) {
+	if set := w.srv.Settings(); !c.row.has(skipSlowlog) && (set.logsSlow(took) || set.tracksLatency(took)) {
+		w.srv.slow(slowEntryOf(c), c.row, took)
 	}
 }
 
 // onKeys runs a command while its keys are locked. If that would have to wait for other nodes, for
 // a disk or for a large value, it starts the command, which ends later.
 func (w *worker) onKeys(c *call) resp.Verdict {
-	if w.join(c) {
-		return resp.Done
-	}
 	w.claim(c)
 	if c.txn.Len() == 0 {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error

@@ -1,5 +1,7 @@
 package engine
 
+import "slices"
+
 // Mode is what a transaction needs to read and write.
 type Mode uint8
 
@@ -105,12 +107,14 @@ func (t *Txn) More(k Key) (i int, ok bool) {
 
 // Add is More for an entry that Peek has returned with this Ref. If ref is not 0, the engine does not look
 // for the entry again.
-func (t *Txn) Add(k Key, ref uint32) (i int, ok bool) {
+func (t *Txn) Add(k *Key, ref uint32) (i int, ok bool) {
 	if ref == 0 || t.again {
-		return t.More(k)
+		return t.More(*k)
 	}
 	i = len(t.Keys)
-	t.Keys, t.Old, t.New = append(t.Keys, k), append(t.Old, Entry{Found: true, Ref: ref}), append(t.New, Change{})
+	t.Keys, t.Old, t.New = append(t.Keys, Key{}), append(t.Old, Entry{}), append(t.New, Change{})
+	to, old := &t.Keys[i], &t.Old[i] // setting the fields is faster than copying what was just built
+	to.Slot, to.Space, to.Hash, to.Name, old.Found, old.Ref = k.Slot, k.Space, k.Hash, k.Name, true, ref
 	return i, true
 }
 
@@ -138,6 +142,26 @@ func (t *Txn) Ahead(keys func(yield func(Key) bool)) {
 	if s, ok := t.Source.(ReadsAhead); ok && !t.again {
 		s.Ahead(keys)
 	}
+}
+
+// ReadsAll is an optional interface of Sources.
+type ReadsAll interface {
+	// Entries is Entry for several keys that the transaction does not change.
+	Entries(t *Txn, keys []Key, to []Entry) (ok bool)
+}
+
+// PeekAll is Peek for a few keys, for which an engine may wait together. It sets to[i] to the entry
+// of keys[i].
+func (t *Txn) PeekAll(keys []Key, to []Entry) (ok bool) {
+	if s, all := t.Source.(ReadsAll); all && !t.again {
+		t.again = !s.Entries(t, keys, to)
+		return !t.again
+	}
+	t.Ahead(slices.Values(keys))
+	for i, k := range keys {
+		to[i], _ = t.Peek(k)
+	}
+	return !t.again
 }
 
 // Upgrade makes versions of rldb that know only strings of space 0 refuse the data directory. Decide

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"slices"
 	"unsafe"
 
 	"github.com/rldb/rldb/engine"
@@ -18,52 +19,84 @@ const (
 	// fetchKeys is the number of keys that are fetched together: about as many as fit into the
 	// processor's queue of outstanding loads.
 	fetchKeys = 16
+	// wholeLines is fetchLines for entries that are read as a whole.
+	wholeLines = 18
+	// cachedBytes is the size of a store that stays in the processor's caches anyway.
+	cachedBytes = 1 << 20
 )
+
+// lines is the cache lines that contain some bytes.
+type lines struct {
+	first unsafe.Pointer // may be nil
+	bytes int
+}
 
 // Prefetch loads the memory that a look-up of the keys will read. The keys need not exist, and may
 // change before they are looked up.
 func (e *Engine) Prefetch(keys []engine.Key, _ engine.Mode) {
-	if e.closed.Load() {
-		return
+	if !e.closed.Load() && e.UsedBytes() > cachedBytes {
+		e.fetch(keys, 0, fetchLines)
 	}
-	for len(keys) > 0 {
-		n := min(len(keys), fetchKeys)
-		// The locks are held only to compute the addresses. The memory there may change before it
-		// is fetched, which does no harm because nothing is read.
-		for i := range keys[:n] {
-			prefetch(e.shards[shardOf(keys[i].Slot)].cellOf(&keys[i]))
+}
+
+// Entries implements engine.ReadsAll.
+func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bool {
+	if !e.take(t, shardsOf(keys)) {
+		return false
+	}
+	e.fetch(keys, t.Locks.Held, wholeLines)
+	for i := range keys {
+		if !e.shards[shardOf(keys[i].Slot)].entry(t, &keys[i], &to[i]) {
+			return false
 		}
-		for i := range keys[:n] {
-			p, size := e.shards[shardOf(keys[i].Slot)].entryOf(&keys[i])
-			for at := 0; at < min(size, fetchLines*cacheLine); at += cacheLine {
-				prefetch(unsafe.Add(p, at))
+	}
+	return true
+}
+
+// fetch loads the cells of keys, and their entries as linesOf says. The caller has locked the shards in held.
+//
+// The other locks are held only to compute the addresses. The memory there may change before it is fetched,
+// which does no harm because nothing is read. Taking a lock makes the processor wait, so all loads start
+// after the last one.
+func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
+	var all [fetchKeys]lines
+	for some := range slices.Chunk(keys, fetchKeys) {
+		for _, entries := range [...]bool{false, true} {
+			for i := range some {
+				k := &some[i]
+				s, lock := &e.shards[shardOf(k.Slot)], held&(1<<shardOf(k.Slot)) == 0
+				if lock { // no defer, because it would cost as much as the rest
+					s.mu.Lock()
+				}
+				all[i] = s.linesOf(k, entries, n)
+				if lock {
+					s.mu.Unlock()
+				}
 			}
+			prefetch(all[:len(some)])
 		}
-		keys = keys[n:]
 	}
 }
 
-// cellOf returns the address of the first cell that a look-up of k reads, or nil.
-func (s *shard) cellOf(k *engine.Key) (p unsafe.Pointer) {
-	s.mu.Lock() // no defer here and below, because it would cost as much as the rest
+// linesOf returns the first cells that a look-up of k reads. If entry is true, it reads them, and returns
+// the first entry whose cell matches the hash, or only its start if it has more than n lines.
+func (s *shard) linesOf(k *engine.Key, entry bool, n int) lines {
 	at := s.leaf(placeOf(k.Slot, k.Space), k.Hash)
-	if t := s.heap.table(at.link); t != nil {
-		p = unsafe.Pointer(&t[t.home(tail(k.Hash, at.bits))])
+	t, hash := s.heap.table(at.link), tail(k.Hash, at.bits)
+	if t == nil {
+		return lines{}
 	}
-	s.mu.Unlock()
-	return p
-}
-
-// entryOf returns the address and size of the first entry whose cell matches the hash of k, or nil.
-func (s *shard) entryOf(k *engine.Key) (p unsafe.Pointer, size int) {
-	s.mu.Lock()
-	at := s.leaf(placeOf(k.Slot, k.Space), k.Hash)
-	t := s.heap.table(at.link)
-	if lo, hi := t.run(tail(k.Hash, at.bits)); lo < hi {
-		r := t[lo].ref()
-		b := s.heap.slab(r.slab())
-		p, size = b.object(r.index()), int(b.size)
+	if !entry {
+		return lines{unsafe.Pointer(&t[t.home(hash)]), cacheLine / 2} // a cell is often a few places from its home
 	}
-	s.mu.Unlock()
-	return p, size
+	lo, hi := t.run(hash)
+	if lo == hi {
+		return lines{}
+	}
+	r := t[lo].ref()
+	b := s.heap.slab(r.slab())
+	if int(b.size) > n*cacheLine {
+		return lines{b.object(r.index()), fetchLines * cacheLine}
+	}
+	return lines{b.object(r.index()), int(b.size)}
 }

@@ -1,7 +1,25 @@
 #include "textflag.h"
 
-// func prefetch(p unsafe.Pointer)
-TEXT ·prefetch(SB), NOSPLIT, $0-8
-	MOVQ p+0(FP), AX
+// func prefetch(all []lines)
+TEXT ·prefetch(SB), NOSPLIT, $0-24
+	MOVQ all_base+0(FP), SI
+	MOVQ all_len+8(FP), CX
+
+next:
+	SUBQ $1, CX
+	JLT  done
+	MOVQ 0(SI), AX // first
+	MOVQ 8(SI), DX // bytes
+	ADDQ $16, SI
+	ADDQ AX, DX
+	ANDQ $-64, AX
+
+line:
+	CMPQ AX, DX
+	JCC  next
 	PREFETCHT0 (AX)
+	ADDQ $64, AX
+	JMP  line
+
+done:
 	RET

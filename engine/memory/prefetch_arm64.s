@@ -1,7 +1,25 @@
 #include "textflag.h"
 
-// func prefetch(p unsafe.Pointer)
-TEXT ·prefetch(SB), NOSPLIT, $0-8
-	MOVD p+0(FP), R0
-	PRFM (R0), PLDL1KEEP
+// func prefetch(all []lines)
+TEXT ·prefetch(SB), NOSPLIT, $0-24
+	MOVD all_base+0(FP), R0
+	MOVD all_len+8(FP), R1
+
+next:
+	CBZ  R1, done
+	SUB  $1, R1
+	MOVD 0(R0), R2 // first
+	MOVD 8(R0), R3 // bytes
+	ADD  $16, R0
+	ADD  R2, R3
+	AND  $-64, R2
+
+line:
+	CMP  R3, R2
+	BHS  next
+	PRFM (R2), PLDL1KEEP
+	ADD  $64, R2
+	B    line
+
+done:
 	RET

@@ -2,9 +2,7 @@
 
 package memory
 
-import "unsafe"
-
-// prefetch makes the processor load the cache line at p. It does not wait for it.
+// prefetch makes the processor load cache lines. It does not wait for them.
 //
 //go:noescape
-func prefetch(p unsafe.Pointer)
+func prefetch(all []lines)

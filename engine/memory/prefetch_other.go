@@ -2,7 +2,5 @@
 
 package memory
 
-import "unsafe"
-
 // prefetch does nothing on this processor.
-func prefetch(unsafe.Pointer) {}
+func prefetch([]lines) {}

@@ -74,16 +74,16 @@ func (s *shard) other(place uint16) *slots {
 	return p.Load()
 }
 
-// read returns the entry at a location.
-func (s *shard) read(at location, mode engine.Mode) engine.Entry {
-	if at.ref == 0 {
-		return engine.Entry{}
+// read sets to to the entry at a location.
+func (s *shard) read(at location, mode engine.Mode, to *engine.Entry) {
+	if *to = (engine.Entry{}); at.ref == 0 {
+		return
 	}
 	e := s.heap.entry(at.ref)
-	if mode == engine.MetaOnly {
-		return engine.Entry{Found: true, Meta: *e.meta(), Ref: uint32(at.ref)}
+	to.Found, to.Meta, to.Ref = true, *e.meta(), uint32(at.ref)
+	if mode != engine.MetaOnly {
+		to.Value = e.value()
 	}
-	return engine.Entry{Found: true, Meta: *e.meta(), Ref: uint32(at.ref), Value: e.value()}
 }
 
 // size returns the size of the object at a location.

@@ -60,7 +60,7 @@ func (e *Engine) tryOne(t *engine.Txn) bool {
 	if t.Locks.Blocked = s.size(at) > engine.Large && !t.Locks.Wait && !t.Parts || s.isMarked(k); t.Locks.Blocked {
 		return false
 	}
-	t.Old[0] = s.read(at, t.Mode)
+	s.read(at, t.Mode, &t.Old[0])
 	if t.Parts && at.ref != 0 {
 		t.Old[0].Room = s.room(at.ref)
 	}
@@ -98,7 +98,7 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 		if t.Locks.Blocked = size > engine.Large && !t.Locks.Wait || s.isMarked(k); t.Locks.Blocked {
 			return false
 		}
-		t.Old[i] = s.read(at, t.Mode)
+		s.read(at, t.Mode, &t.Old[i])
 	}
 	t.Step.Decide(t)
 	return e.finish(t)
@@ -116,22 +116,36 @@ func (e *Engine) finish(t *engine.Txn) bool {
 	return true
 }
 
-// Entry implements engine.Source. It never waits for a lock, because the transaction holds others.
-func (e *Engine) Entry(t *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+// Entry implements engine.Source.
+func (e *Engine) Entry(t *engine.Txn, k engine.Key, _ bool) (found engine.Entry, ok bool) {
 	n := shardOf(k.Slot)
-	s, l := &e.shards[n], &t.Locks
-	if l.Needed |= 1 << n; l.Needed&^l.Held != 0 {
-		if l.Fixed || !s.mu.TryLock() {
-			return engine.Entry{}, false
+	ok = e.take(t, 1<<n) && e.shards[n].entry(t, &k, &found)
+	return found, ok
+}
+
+// take locks more shards for a transaction. It never waits for a lock, because the transaction holds others.
+func (e *Engine) take(t *engine.Txn, set uint64) bool {
+	l := &t.Locks
+	l.Needed |= set
+	for missing := l.Needed &^ l.Held; missing != 0; missing &= missing - 1 {
+		n := bits.TrailingZeros64(missing)
+		if l.Fixed || set&(1<<n) == 0 || !e.shards[n].mu.TryLock() {
+			return false
 		}
 		l.Held |= 1 << n
 	}
-	at := s.find(&k)
-	if s.size(at) > engine.Large && !l.Wait || s.isMarked(&k) {
-		l.Blocked = true
-		return engine.Entry{}, false
+	return true
+}
+
+// entry reads the entry of k for a transaction. It returns false if the transaction has to be started.
+func (s *shard) entry(t *engine.Txn, k *engine.Key, to *engine.Entry) bool {
+	at := s.find(k)
+	if s.size(at) > engine.Large && !t.Locks.Wait || s.isMarked(k) {
+		t.Locks.Blocked = true
+		return false
 	}
-	return s.read(at, t.Mode), true
+	s.read(at, t.Mode, to)
+	return true
 }
 
 // Upgrade implements engine.Source. There are no files that another version could read.

@@ -149,6 +149,11 @@ func (*checker) Name() uint64 { panic("replica: a check must not change a collec
 // Ahead implements collection.Pages.
 func (*checker) Ahead(uint64, []uint64) {}
 
+// ReadAll implements collection.Pages.
+func (c *checker) ReadAll(name uint64, pages []uint64, to []collection.Stored) {
+	readEach(c, name, pages, to)
+}
+
 // Write implements collection.Pages.
 func (c *checker) Write(uint64, uint64, uint32, []byte) { c.Name() }
 

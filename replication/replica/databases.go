@@ -18,13 +18,18 @@ const slotFactor = 1049
 
 // KeyIn returns the key with a name in a database. It refers to name.
 func KeyIn(database uint8, name []byte) (k engine.Key) {
+	SetKey(&k, database, name)
+	return k
+}
+
+// SetKey sets k to the result of KeyIn. It is faster than copying that.
+func SetKey(k *engine.Key, database uint8, name []byte) {
 	k.Space, k.Hash, k.Name = database, engine.Hash(name), name
 	if database == 0 {
 		k.Slot = ring.Slot(name)
 	} else {
 		k.Slot = slotFactor * uint16(database)
 	}
-	return k
 }
 
 // region is a part of the keys that is counted separately: a slot of space 0, or another space. Regions

@@ -26,11 +26,18 @@ const PageName = 16
 type pageID struct{ name, page uint64 }
 
 // key returns the key of the page's entry. Its name is appended to b.
-func (id pageID) key(b []byte) (engine.Key, []byte) {
+func (id pageID) key(b []byte) (k engine.Key, _ []byte) {
+	b = id.setKey(&k, b)
+	return k, b
+}
+
+// setKey is key without a copy of the result.
+func (id pageID) setKey(k *engine.Key, b []byte) []byte {
 	from := len(b)
 	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.name), id.page)
 	name := b[from:len(b):len(b)]
-	return engine.Key{Slot: uint16(id.name & slotMask), Space: pageSpace, Hash: engine.Hash(name), Name: name}, b
+	k.Slot, k.Space, k.Hash, k.Name = uint16(id.name&slotMask), pageSpace, engine.Hash(name), name
+	return b
 }
 
 // pagesFlag is added to the type in an entry's meta if the value has pages outside of its record.
@@ -63,6 +70,9 @@ type pageChange struct {
 type pageChanges struct {
 	all   []pageChange
 	names []byte // memory for the names of keys
+
+	keys    []engine.Key // memory for ReadAll
+	entries []engine.Entry
 }
 
 func (p *pageChanges) reset() {
@@ -75,6 +85,9 @@ func (p *pageChanges) reset() {
 
 // find returns where the change of a page is or belongs.
 func (p *pageChanges) find(id pageID) (i int, ok bool) {
+	if n := len(p.all); n == 0 || p.all[n-1].id.name == id.name && p.all[n-1].id.page < id.page {
+		return n, false // a collection writes its pages in this order
+	}
 	return slices.BinarySearchFunc(p.all, id, func(c pageChange, id pageID) int {
 		return cmp.Or(cmp.Compare(c.id.name, id.name), cmp.Compare(c.id.page, id.page))
 	})
@@ -92,6 +105,8 @@ func (p *txnPages) Name() uint64 {
 	return max(rand.Uint64()&^slotMask, engine.Slots) | uint64(p.eng.Keys[0].Slot)
 }
 
+const missingPage = "replica: a page is missing, so Decide must be called again"
+
 // Read implements collection.Pages.
 func (p *txnPages) Read(name, page uint64) (b []byte, ref uint32) {
 	id := pageID{name, page}
@@ -104,7 +119,7 @@ func (p *txnPages) Read(name, page uint64) (b []byte, ref uint32) {
 	k, p.pages.names = id.key(p.pages.names)
 	e, ok := p.eng.Peek(k)
 	if !ok {
-		panic("replica: a page is missing, so Decide must be called again")
+		panic(missingPage)
 	}
 	p.pages.names = p.pages.names[:len(p.pages.names)-len(k.Name)]
 	return e.Value, e.Ref
@@ -120,6 +135,35 @@ func (p *txnPages) Ahead(name uint64, pages []uint64) {
 			}
 		}
 	})
+}
+
+// ReadAll implements collection.Pages.
+func (p *txnPages) ReadAll(name uint64, pages []uint64, to []collection.Stored) {
+	x := &p.pages
+	if len(x.all) > 0 {
+		readEach(p, name, pages, to)
+		return
+	}
+	n, from := len(pages), len(x.names)
+	x.keys, x.entries = slices.Grow(x.keys[:0], n)[:n], slices.Grow(x.entries[:0], n)[:n]
+	for i, page := range pages {
+		x.names = pageID{name, page}.setKey(&x.keys[i], x.names)
+	}
+	if !p.eng.PeekAll(x.keys, x.entries) {
+		panic(missingPage)
+	}
+	for i := range x.entries {
+		to[i].Bytes, to[i].Ref = x.entries[i].Value, x.entries[i].Ref
+	}
+	clear(x.entries)
+	x.names = x.names[:from]
+}
+
+// readEach implements ReadAll with Read.
+func readEach(p collection.Pages, name uint64, pages []uint64, to []collection.Stored) {
+	for i, page := range pages {
+		to[i].Bytes, to[i].Ref = p.Read(name, page)
+	}
 }
 
 // Write implements collection.Pages.
@@ -144,17 +188,16 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 		if !used {
 			continue // the collection was removed again; removedPages frees what was stored before
 		}
-		c := engine.Change{Action: engine.Put, Body: p.b}
-		if p.b == nil {
-			c.Action = engine.Delete
-		}
 		var k engine.Key
-		k, t.pages.names = p.id.key(t.pages.names)
-		n, ok := e.Add(k, p.ref)
+		t.pages.names = p.id.setKey(&k, t.pages.names)
+		n, ok := e.Add(&k, p.ref)
 		if !ok {
 			return false
 		}
-		e.New[n] = c
+		c := &e.New[n]
+		if c.Action, c.Body = engine.Put, p.b; p.b == nil {
+			c.Action = engine.Delete
+		}
 	}
 	removed, ok := t.removedPages(e)
 	for name, next := range removed {

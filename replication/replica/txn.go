@@ -78,6 +78,16 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.pool.Reset()
 }
 
+// ResetFor is Reset and Key for a single key, which has the index 0.
+func (t *Txn) ResetFor(k *engine.Key, s *Store, mode engine.Mode, now int64, step Step) {
+	t.Reset(s, mode, now, step)
+	if t.order != inOrder {
+		t.Key(*k)
+		return
+	}
+	t.eng.Keys = append(t.eng.Keys, *k)
+}
+
 // resetRemoval prepares the transaction for removing entries that a scan or another transaction has
 // found.
 func (t *Txn) resetRemoval(s *Store, now int64, step Step) {
