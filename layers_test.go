@@ -28,7 +28,8 @@ var layers = map[string]struct{ may, why string }{
 	"textfile":   {"", "pure"},
 	"certs":      {"textfile", "certificates must not know who connects, nor the rest of the configuration"},
 	"clock":      {"", "the node's time must not know keys, connections or who is a member"},
-	"resp":       {"", "the front end must not know what commands mean or where data is stored"},
+	"uring":      {"", "system calls do not depend on what the bytes mean"},
+	"resp":       {"uring", "the front end must not know what commands mean or where data is stored"},
 	"collection": {"", "collections must not know where they are stored"},
 	"lua":        {"", "scripts are pure: commands, keys and replies are the Host's"},
 	"command": {`collection engine glob lua metrics record replication/coordinator replication/replica resp ring`,
@@ -59,7 +60,7 @@ var layers = map[string]struct{ may, why string }{
 	"engine":        {"", "engines must not know what entries mean"},
 	"engine/memory": {"engine", "engines must not know what entries mean"},
 	"engine/lsm":    {"engine", "engines must not know what entries mean"},
-	"engine/bitcask": {`engine engine/memory`,
+	"engine/bitcask": {`engine engine/memory uring`,
 		"engines must not know what entries mean; bitcask's index is a memory engine of places"},
 	"engine/enginetest": {"engine", "engines must not know what entries mean"},
 	"sim": {`clock engine membership membership/change record replication replication/coordinator
@@ -76,7 +77,7 @@ var only = map[string]string{
 	"github.com/tidwall/redcon": "resp",
 	// bench disturbs clusters, and how long users are without writes depends on the client.
 	"github.com/redis/go-redis/v9":     ". cluster integration bench",
-	"golang.org/x/sys/unix":            "resp clock engine/memory engine/bitcask engine/lsm integration",
+	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",
 	"github.com/cockroachdb/pebble/v2": "engine/lsm",

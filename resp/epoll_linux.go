@@ -44,8 +44,12 @@ type fdConn struct {
 	s      Session
 	l      *loop
 	fd     int
-	events uint32
+	events uint32 // that the loop waits for
+	ready  uint32 // the events of this round
 	pace   interval
+
+	lastRead int // number of bytes
+	arrival  arrival
 }
 
 const idleEvents = unix.EPOLLRDHUP
@@ -106,8 +110,7 @@ func (l *loop) handle(r *runner, events []unix.EpollEvent, began time.Duration) 
 		ev := &events[i]
 		if c := l.conns[ev.Fd]; c != nil {
 			r.served(&c.pace, began)
-			c.event(ev.Events)
-			l.turns = append(l.turns, c)
+			c.ready, l.turns = ev.Events, append(l.turns, c)
 		} else if c := l.guests[ev.Fd]; c != nil {
 			r.served(&c.pace, began)
 			c.event(ev.Events)
@@ -115,8 +118,13 @@ func (l *loop) handle(r *runner, events []unix.EpollEvent, began time.Duration) 
 			drain(fd)
 		}
 	}
+	r.batch.receive(l.turns)
+	for _, c := range l.turns {
+		c.event(c.ready)
+	}
 	// Replies are sent after all ready commands were executed, so that one Flush of the worker is
 	// enough for all of them.
+	r.batch.send(l.turns)
 	for i, c := range l.turns {
 		c.s.settle()
 		l.turns[i] = nil
@@ -200,8 +208,10 @@ func (l *loop) flush() {
 }
 
 func (c *fdConn) event(ev uint32) {
-	s := &c.s
-	if ev&(unix.EPOLLIN|unix.EPOLLHUP|unix.EPOLLERR|unix.EPOLLRDHUP) != 0 && !s.broken {
+	if a := &c.arrival; a.done {
+		a.done = false
+		c.received(ev, 0, a.bytes, a.errno)
+	} else if ev&(unix.EPOLLIN|unix.EPOLLHUP|unix.EPOLLERR|unix.EPOLLRDHUP) != 0 && !c.s.broken {
 		c.receive(ev)
 	}
 }
@@ -229,7 +239,16 @@ func (c *fdConn) receive(ev uint32) {
 		}
 	}
 	n, errno := c.l.read(c.fd, own, fresh)
-	if n < 0 {
+	n = max(n, 0)
+	mine := min(n, len(own))
+	c.received(ev, mine, fresh[:n-mine], errno)
+}
+
+// received handles the result of a read: own bytes that follow the session's input in its buffer, and
+// fresh ones after them.
+func (c *fdConn) received(ev uint32, own int, fresh []byte, errno syscall.Errno) {
+	s, n := &c.s, own+len(fresh)
+	if errno != 0 {
 		if errno != unix.EAGAIN && errno != unix.EINTR {
 			s.broken = true
 		}
@@ -245,9 +264,9 @@ func (c *fdConn) receive(ev uint32) {
 	}
 	s.srv.netIn.Add(int64(n))
 	s.arrived()
-	mine := min(n, len(own))
-	s.in = s.in[:len(s.in)+mine]
-	s.run(fresh[:n-mine])
+	c.lastRead = n
+	s.in = s.in[:len(s.in)+own]
+	s.run(fresh)
 }
 
 // write sends at most turnBytes, so that other clients get their turn. epoll reports when the

@@ -120,6 +120,21 @@ func (s *Session) flush() {
 	s.checkOutput()
 }
 
+// sendable returns the replies of this turn if they are few, and if flush would write them and nothing before
+// them. The caller may write them instead, and then calls sent.
+func (s *Session) sendable() []byte {
+	if s.broken || s.killed.Load() || !s.open() || len(s.laters) > 0 || s.out.size > 0 || len(s.w.buf) > flushAt {
+		return nil
+	}
+	return s.w.buf
+}
+
+// sent removes the first n bytes of the replies that sendable has returned.
+func (s *Session) sent(n int) {
+	s.srv.netOut.Add(int64(n))
+	s.w.buf = s.w.buf[:copy(s.w.buf, s.w.buf[n:])]
+}
+
 // writeDirect writes the replies of this turn from the buffer where they were encoded. What the
 // socket does not accept is moved to s.out without a copy.
 func (s *Session) writeDirect() {

@@ -20,6 +20,7 @@ type runner struct {
 	busy    bool          // the last wait returned immediately, because something was ready
 	yielded time.Duration // when it last called the Go scheduler, as returned by sinceStart
 
+	batch  batch
 	gather gathering
 	began  time.Duration // start of the last round, if it has served a request; otherwise 0
 
@@ -41,6 +42,8 @@ func newRunner() (*runner, error) {
 // sockets that are ready. While there is likely to be more work, it asks for ready sockets without
 // waiting, because this is cheaper.
 func (r *runner) serve() {
+	r.batch.open()
+	defer r.batch.close()
 	for r.take() {
 		for i := 0; i < len(r.loops); {
 			l := r.loops[i]
