@@ -23,7 +23,7 @@ import (
 func fileUse(cfg *conf.Config, members int) int {
 	const process = 24 // standard streams, the runtime, locks, settings that are read or written
 	addresses := max(len(cfg.Bind), 1)
-	n := process + 5*loops(cfg) + 4*addresses
+	n := process + 6*loops(cfg) + 4*addresses
 	if cfg.MetricsPort != 0 {
 		n += metricsConns * addresses
 	}

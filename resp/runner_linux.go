@@ -20,9 +20,11 @@ type runner struct {
 	busy    bool          // the last wait returned immediately, because something was ready
 	yielded time.Duration // when it last called the Go scheduler, as returned by sinceStart
 
-	batch  batch
-	gather gathering
-	began  time.Duration // start of the last round, if it has served a request; otherwise 0
+	waits   time.Duration // the average of the last waits
+	parking parking
+	batch   batch
+	gather  gathering
+	began   time.Duration // start of the last round, if it has served a request; otherwise 0
 
 	slept atomic.Int64 // total time asleep before since, in ns
 	since atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
@@ -44,6 +46,8 @@ func newRunner() (*runner, error) {
 func (r *runner) serve() {
 	r.batch.open()
 	defer r.batch.close()
+	r.parking.open()
+	defer r.parking.close()
 	for r.take() {
 		for i := 0; i < len(r.loops); {
 			l := r.loops[i]
@@ -187,7 +191,9 @@ func (r *runner) handOver(i int, to *runner) {
 // sleep waits until there is something to do.
 func (r *runner) sleep() {
 	began := sinceStart()
-	r.yield(began)
+	if r.waits <= parkAfter {
+		r.yield(began)
+	}
 	r.awake.Store(false)
 	for _, l := range r.loops {
 		l.awake.Store(false)
@@ -195,11 +201,16 @@ func (r *runner) sleep() {
 	n := 0
 	if r.busy = r.pending(); !r.busy {
 		r.since.Store(int64(began))
-		n, _ = unix.EpollWait(r.waitsAt(), r.events, -1)
+		if r.waits > parkAfter {
+			n = r.parking.wait(r.waitsAt(), r.events)
+		}
+		if n == 0 {
+			n, _ = unix.EpollWait(r.waitsAt(), r.events, -1)
+		}
 		slept := sinceStart() - began
 		r.slept.Add(int64(slept))
 		r.since.Store(0)
-		r.busy = slept < immediate
+		r.busy, r.waits = slept < immediate, r.waits+(min(slept, 8*parkAfter)-r.waits)/4
 	}
 	r.awake.Store(true)
 	for _, l := range r.loops {

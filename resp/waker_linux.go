@@ -3,6 +3,8 @@ package resp
 import (
 	"sync"
 	"sync/atomic"
+	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -46,7 +48,8 @@ func (w *waker) wake() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.ended {
-		unix.Write(w.wakeFD, []byte{1, 0, 0, 0, 0, 0, 0, 0})
+		one := uint64(1)
+		_, _, _ = syscall.RawSyscall(syscall.SYS_WRITE, uintptr(w.wakeFD), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
 	}
 }
 
@@ -61,5 +64,5 @@ func watch(ep, fd int, on bool) error {
 // drain resets an eventfd.
 func drain(fd int) {
 	var b [8]byte
-	unix.Read(fd, b[:])
+	_, _, _ = syscall.RawSyscall(syscall.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(&b)), uintptr(len(b)))
 }

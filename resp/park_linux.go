@@ -1,0 +1,58 @@
+package resp
+
+import (
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// parkAfter is the average length of its waits from which a runner is idle.
+const parkAfter = 2 * time.Millisecond
+
+// parking lets an idle runner wait in Go's scheduler. A goroutine that waits in a system call keeps its processor
+// for 10 ms, and meanwhile Go's monitor thread wakes every 20 µs. That was most of an idle node's processor time.
+// A busy runner does wait in a system call, because it wakes faster from that.
+type parking struct {
+	file *os.File // an epoll that the scheduler watches; nil if there is none
+	conn syscall.RawConn
+}
+
+func (p *parking) open() {
+	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return
+	}
+	_ = unix.SetNonblock(fd, true) // if it fails, so does wait
+	p.file = os.NewFile(uintptr(fd), "epoll")
+	p.conn, _ = p.file.SyscallConn() // fails only without a file
+}
+
+func (p *parking) close() {
+	if p.file != nil {
+		p.file.Close()
+	}
+}
+
+// wait waits for events of an epoll, and returns their number. It returns 0 if it cannot wait.
+func (p *parking) wait(ep int, events []unix.EpollEvent) (n int) {
+	if p.file == nil {
+		return 0
+	}
+	own := -1 // the parking's epoll, while it watches ep
+	_ = p.conn.Read(func(fd uintptr) (done bool) {
+		if own < 0 {
+			if watch(int(fd), ep, true) != nil {
+				return true
+			}
+			own = int(fd)
+		}
+		n = max(epollPoll(ep, events), 0)
+		return n > 0
+	})
+	if own >= 0 {
+		_ = watch(own, ep, false) // cannot fail
+	}
+	return n
+}
