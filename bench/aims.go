@@ -11,7 +11,7 @@ var aims = map[string]map[string]aim{
 		"kill -9, our settings, no write to its keys": {atMost, 1},
 		"pause, our settings, no write to its keys":   {atMost, 3},
 	},
-	"redis-server": {
+	"redis-server": withCPUAims(map[string]aim{
 		"1,000,000 keys, SET, depth 1":  {atLeast, 0.95},
 		"1,000,000 keys, GET, depth 1":  {atLeast, 0.95},
 		"1,000,000 keys, SET, depth 16": {atLeast, 1.5},
@@ -36,13 +36,26 @@ var aims = map[string]map[string]aim{
 		"3 nodes, GET, depth 16":                    {atLeast, 0.6},
 		"3 nodes, SET, WAIT 1 after each, depth 1":  {atLeast, 2},
 		"3 nodes, SET, WAIT 1 after each, depth 16": {atLeast, 2},
-	},
+	}),
 	olricName: {
 		"3 nodes, SET, depth 1":  {atLeast, 5},
 		"3 nodes, GET, depth 1":  {atLeast, 5},
 		"3 nodes, SET, depth 16": {atLeast, 5},
 		"3 nodes, GET, depth 16": {atLeast, 5},
 	},
+}
+
+// cpuAim follows the name of a row if the aim is for its processor time.
+const cpuAim = ", µs"
+
+// withCPUAims adds the aims for the processor time of commands on strings.
+func withCPUAims(all map[string]aim) map[string]aim {
+	for keys, most := range map[int]float64{1: 0.9, 1_000_000: 0.6, 10_000_000: 0.6, 50_000_000: 0.6} {
+		for _, s := range []shape{{"SET", 16}, {"GET", 16}, {"SET", 64}, {"GET", 64}} {
+			all[count(keys, "key")+", "+s.String()+cpuAim] = aim{atMost, most}
+		}
+	}
+	return all
 }
 
 type aim struct {

@@ -46,22 +46,8 @@ func clusterLoads(depth int) (all []measurement) {
 			continue
 		}
 		name := fmt.Sprintf("%s, depth %d", l.name, depth)
-		all = append(all, func(ctx context.Context, t *trial) error {
-			l := l.load
-			l.keys, l.depth, l.connections = t.keys, depth, t.clients
-			if !t.c.async {
-				l.wait = noWait // each SET waits for a copy by itself
-			}
-			return t.observe(ctx, name, func() (reading, error) {
-				rate, all, err := l.run(ctx, t.c, t.b.opt.run/4, t.b.opt.run)
-				if err != nil {
-					return reading{}, err
-				}
-				failed, err := all.verdict()
-				f := figure{name: name, unit: perSecond, value: rate, note: failed}
-				return reading{figures: []figure{f}, ops: float64(all.done)}, err
-			})
-		})
+		l.load.depth = depth
+		all = append(all, l.load.measurement(name))
 	}
 	return all
 }

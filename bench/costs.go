@@ -62,7 +62,9 @@ func durable(b *bench) (all []stage) {
 		st := b.beside(fsync, min(b.opt.durableKeys, 1_000_000), benchmarks(b.opt.depths, "SET")...)
 		if fsync == "everysec" {
 			st.keys.n, st.prepare = b.opt.durableKeys, loadDurably
-			st.measures = append(benchmarks(b.opt.depths, "SET", "GET"), restart)
+			st.measures = slices.Concat(benchmarks(b.opt.depths, "GET"),
+				[]measurement{load{zipf: true, depth: 16}.measurement("GET of Zipfian keys, depth 16")},
+				benchmarks(b.opt.depths, "SET"), []measurement{restart})
 		}
 		st.subjects = append(b.rldbs("--engine", "bitcask", "--fsync", fsync),
 			b.redises("--appendonly", "yes", "--appendfsync", fsync)...)

@@ -31,6 +31,7 @@ const answerLimit = 30 * time.Second
 type load struct {
 	keys        keyspace
 	sets        bool // otherwise GETs
+	zipf        bool // few keys get most of the commands; otherwise all get the same number
 	wait        waiting
 	depth       int
 	connections int
@@ -42,8 +43,8 @@ type sender struct {
 	cluster  *cluster
 	addr     string
 	client   *client
-	random   *rand.Rand
-	own      []int32 // keys of its node
+	draw     func() int // returns an index in own
+	own      []int32    // keys of its node
 	tally    tally
 	done     atomic.Int64 // a copy of tally.done for other goroutines
 	commands *commands
@@ -63,11 +64,19 @@ func (l *load) senders(ctx context.Context, c *cluster) ([]*sender, error) {
 				return nil, err
 			}
 		}
-		all = append(all, &sender{
-			load: l, cluster: c, addr: addr, own: own[addr], random: rand.New(rand.NewPCG(uint64(i), 5)),
+		s := &sender{
+			load: l, cluster: c, addr: addr, own: own[addr],
 			tally:    tally{waits: l.wait != noWait, size: l.keys.size},
 			commands: l.keys.commands(c.subject),
-		})
+		}
+		random := rand.New(rand.NewPCG(uint64(i), 5))
+		s.draw = func() int { return random.IntN(len(s.own)) }
+		if l.zipf {
+			const prime = 2_147_483_647 // spreads the frequent keys over the files
+			ranks := rand.NewZipf(random, 1.01, 1, uint64(len(s.own)-1))
+			s.draw = func() int { return int(ranks.Uint64() * prime % uint64(len(s.own))) }
+		}
+		all = append(all, s)
 	}
 	return all, nil
 }
@@ -76,7 +85,7 @@ func (l *load) senders(ctx context.Context, c *cluster) ([]*sender, error) {
 func (s *sender) pipeline() {
 	s.batch, s.expect = s.batch[:0], s.expect[:0]
 	for range s.depth {
-		i := int(s.own[s.random.IntN(len(s.own))])
+		i := int(s.own[s.draw()])
 		if !s.sets {
 			s.batch, s.expect = s.commands.appendGet(s.batch, i), append(s.expect, toGet)
 			continue
@@ -166,6 +175,26 @@ func (l *load) run(ctx context.Context, c *cluster, warmUp, d time.Duration) (ra
 		err = errors.New("no command succeeded")
 	}
 	return rate, all, err
+}
+
+// measurement returns a measurement of the load with the keys and the clients of a stage.
+func (l load) measurement(name string) measurement {
+	return func(ctx context.Context, t *trial) error {
+		l := l
+		l.keys, l.connections = t.keys, t.clients
+		if !t.c.async {
+			l.wait = noWait // each SET waits for a copy by itself
+		}
+		return t.observe(ctx, name, func() (reading, error) {
+			rate, all, err := l.run(ctx, t.c, t.b.opt.run/4, t.b.opt.run)
+			if err != nil {
+				return reading{}, err
+			}
+			failed, err := all.verdict()
+			f := figure{name: name, unit: perSecond, value: rate, note: failed}
+			return reading{figures: []figure{f}, ops: float64(all.done)}, err
+		})
+	}
 }
 
 // expected is the kind of the next reply in a pipeline.

@@ -155,7 +155,9 @@ func (b *bench) measureOne(ctx context.Context, w workload) error {
 			failed, notes = append(failed, err), append(notes, st.name+": not complete")
 			b.logf("failed: %v", err)
 		}
-		rows = append(rows, some...)
+		if rows = append(rows, some...); st.summary {
+			notes = append(notes, summarize(st.name, some)...)
+		}
 		if ctx.Err() != nil {
 			break
 		}

@@ -103,12 +103,12 @@ func generalFlags(fs *flag.FlagSet, o *options) {
 	fs.IntVar(&o.size, "d", 64, "bytes of a value")
 	fs.IntVar(&o.clients, "clients", 50, "connections, where they do not vary")
 	fs.IntVar(&o.threads, "threads", 1, "threads of redis-benchmark")
-	list(fs, &o.depths, aboveZero, "depths", "1,16,64", "strings, durable, cluster: pipeline depths (16 elsewhere)")
+	list(fs, &o.depths, aboveZero, "depths", "1,16,64", "strings, defaults, durable, cluster: pipeline depths (16 elsewhere)")
 }
 
 func workloadFlags(fs *flag.FlagSet, o *options) {
 	list(fs, &o.keys, aboveZero, "keys", "1,1000,1000000,10000000,50000000", "strings: numbers of keys")
-	list(fs, &o.members, aboveZero, "members", "1,1000000", "types: numbers of members of a collection")
+	list(fs, &o.members, aboveZero, "members", "1,1000000", "types, defaults, elements: numbers of members of a collection")
 	list(fs, &o.tests, testName, "tests", strings.Join(typeTests, ","),
 		"types: tests of redis-benchmark, or whole commands, in which __rand_int__ is replaced by a member's number")
 	list(fs, &o.sizes, aboveZero, "sizes", "16,1024,16384", "sizes: bytes of a value")

@@ -35,7 +35,11 @@ func (t *trial) benchmark(ctx context.Context, s shape) error {
 			return err
 		}
 	}
-	n := t.requests[s]
+	return t.requestsOf(ctx, s, t.requests[s])
+}
+
+// requestsOf measures n requests of redis-benchmark.
+func (t *trial) requestsOf(ctx context.Context, s shape, n int) error {
 	return t.observe(ctx, s.String(), func() (reading, error) {
 		rate, err := t.redisBenchmark(ctx, s, n)
 		return reading{figures: []figure{{name: s.String(), unit: perSecond, value: rate}}, ops: float64(n)}, err

@@ -75,7 +75,7 @@ func markdown(rows []*row, notes []string) string {
 		for _, s := range subjects {
 			cpu := ""
 			if r.Unit == perSecond {
-				cpu = r.cell(subjects[0], s, aim{}, func(p point) float64 { return p.ServerCPU })
+				cpu = r.cell(subjects[0], s, aims[s][r.Name+cpuAim], serverCPU)
 			}
 			line = append(line, cpu)
 		}
@@ -113,7 +113,7 @@ func disturbed(rows []*row) (n int) {
 
 // cell shows a figure of a subject, that of the first subject relative to it, and the aim if it is missed.
 func (r *row) cell(first, subject string, aim aim, figure func(point) float64) string {
-	own, its := r.figures(first, figure), r.figures(subject, figure)
+	its := r.figures(subject, figure)
 	if len(its) == 0 {
 		return "-"
 	}
@@ -122,16 +122,27 @@ func (r *row) cell(first, subject string, aim aim, figure func(point) float64) s
 	if subject == first {
 		return text + aim.missed(of)
 	}
+	if ratio, ok := r.ratio(first, subject, figure); ok {
+		text += fmt.Sprintf(" (%.2f%s)", ratio, aim.missed(ratio))
+	}
+	return text
+}
+
+func serverCPU(p point) float64 { return p.ServerCPU }
+
+// ratio returns a figure of the first subject divided by that of another one: the median of the rounds.
+func (r *row) ratio(first, subject string, figure func(point) float64) (_ float64, ok bool) {
 	var ratios []float64
-	for round, v := range its {
+	own := r.figures(first, figure)
+	for round, v := range r.figures(subject, figure) {
 		if beside, ok := own[round]; ok && v > 0 {
 			ratios = append(ratios, beside/v)
 		}
 	}
-	if len(ratios) > 0 {
-		text += fmt.Sprintf(" (%.2f%s)", median(ratios), aim.missed(median(ratios)))
+	if len(ratios) == 0 {
+		return 0, false
 	}
-	return text
+	return median(ratios), true
 }
 
 // figures returns a figure of a subject, by round.

@@ -54,10 +54,10 @@ func TestMarkdown(t *testing.T) {
 			rate("1,000,000 keys, SET, depth 16", &result{"rldb", points(14)}, &result{"redis-server", points(10)}),
 			rate("1,000,000 keys, GET, depth 16", &result{"rldb", points(15)}, &result{"redis-server", points(10)}),
 		}, want: `
-|                               | unit | rldb |           redis-server | rldb µs | redis-server µs |
-|-------------------------------|-----:|-----:|-----------------------:|--------:|----------------:|
-| 1,000,000 keys, SET, depth 16 |   /s | 14.0 | 10.0 (1.40, aim ≥ 1.5) |    0.71 |     1.00 (0.71) |
-| 1,000,000 keys, GET, depth 16 |   /s | 15.0 |            10.0 (1.50) |    0.67 |     1.00 (0.67) |
+|                               | unit | rldb |           redis-server | rldb µs |        redis-server µs |
+|-------------------------------|-----:|-----:|-----------------------:|--------:|-----------------------:|
+| 1,000,000 keys, SET, depth 16 |   /s | 14.0 | 10.0 (1.40, aim ≥ 1.5) |    0.71 | 1.00 (0.71, aim ≤ 0.6) |
+| 1,000,000 keys, GET, depth 16 |   /s | 15.0 |            10.0 (1.50) |    0.67 | 1.00 (0.67, aim ≤ 0.6) |
 `},
 		"notes, and no column that is empty": {rows: []*row{memory}, notes: []string{"50 keys: left out"}, want: `
 |        | unit | rldb | redis-server |
@@ -130,5 +130,20 @@ func TestPercentile(t *testing.T) {
 		if got := percentile(c.in, c.p); got != c.want {
 			t.Errorf("p%g of %d samples is %d, want %d", c.p, len(c.in), got, c.want)
 		}
+	}
+}
+
+func TestSummarize(t *testing.T) {
+	var rows []*row
+	for name, cpu := range map[string]float64{"GET": 1, "SET": 2, "ZADD": 6} {
+		rows = append(rows, &row{Name: "few, " + name, Results: []*result{
+			{Subject: "rldb", Points: []point{{Round: 1, ServerCPU: cpu}}},
+			{Subject: "peer", Points: []point{{Round: 1, ServerCPU: 4}}},
+			{Subject: "always disturbed"},
+		}})
+	}
+	got := summarize("few", rows)
+	if want := "few, processor time beside peer: 0.50 in the median of 3 tests, at most 1.50 (ZADD)"; len(got) != 1 || got[0] != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

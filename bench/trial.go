@@ -15,6 +15,9 @@ type stage struct {
 	// alone starts the subjects one at a time, and again for every round. Otherwise all run at the
 	// same time, for all rounds, and are measured in turn.
 	alone    bool
+	apart    bool        // like alone, but each subject is started once, and has all its rounds then
+	once     bool        // a measurement changes the data, so a disturbed one is not repeated
+	summary  bool        // notes compare the processor time of all rows
 	prepare  measurement // after each start
 	measures []measurement
 }
@@ -49,7 +52,7 @@ type figure struct {
 }
 
 // fit returns how many of some rounds a stage can have with this much free memory, and why there are
-// fewer. If all subjects together may need more than half of it, they run alone, and only once,
+// fewer. If all subjects together may need more than half of it, they run apart,
 // because loading takes long.
 func (st *stage) fit(free int64, rounds int) (int, string) {
 	need := int64(st.keys.n) * int64(st.keys.size+150) // redis-server takes a little less
@@ -57,8 +60,8 @@ func (st *stage) fit(free int64, rounds int) (int, string) {
 	case need > free:
 		return 0, fmt.Sprintf("%s: left out, because a server may need %d MB and %d MB are free", st.name, need>>20, free>>20)
 	case !st.alone && all > free/2:
-		st.alone = true
-		return 1, fmt.Sprintf("%s: one server at a time and one round, because all may need %d MB and %d MB are free",
+		st.apart = true
+		return rounds, fmt.Sprintf("%s: one server at a time, because all may need %d MB and %d MB are free",
 			st.name, all>>20, free>>20)
 	}
 	return rounds, ""
@@ -67,6 +70,14 @@ func (st *stage) fit(free int64, rounds int) (int, string) {
 // run runs a stage and returns its rows.
 func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 	r := &results{}
+	if st.apart {
+		for _, s := range st.subjects {
+			if err := st.turns(ctx, b, r, []subject{s}, 1, rounds); err != nil {
+				return r.rows, err
+			}
+		}
+		return r.rows, nil
+	}
 	if !st.alone && rounds > 0 {
 		err := st.turns(ctx, b, r, st.subjects, 1, rounds)
 		return r.rows, err
@@ -139,8 +150,8 @@ func (t *trial) undisturbed(ctx context.Context, what string, f func() (reading,
 			return r, true, nil
 		}
 		t.b.report.Discarded = append(t.b.report.Discarded, discarded{What: what, Subject: t.c.name, Why: why})
-		if attempt >= t.b.opt.repeats {
-			t.b.logf("%s, %s: disturbed again (%s); this round is left out", what, t.c.name, why)
+		if attempt >= t.b.opt.repeats || t.once {
+			t.b.logf("%s, %s: disturbed (%s); this round is left out", what, t.c.name, why)
 			return r, false, nil
 		}
 		t.b.logf("%s, %s: disturbed (%s); once more", what, t.c.name, why)

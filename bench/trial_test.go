@@ -78,14 +78,14 @@ func TestFit(t *testing.T) {
 		why    string
 	}{
 		"all at once":   {6 * 230_000, 5, false, ""},
-		"one at a time": {6*230_000 - 1, 1, true, "one server at a time"},
-		"one is enough": {230_000, 1, true, "one server at a time"},
+		"one at a time": {6*230_000 - 1, 5, true, "one server at a time"},
+		"one is enough": {230_000, 5, true, "one server at a time"},
 		"too much":      {230_000 - 1, 0, false, "left out"},
 	} {
 		st := stage{keys: keyspace{n: 1000, size: 80}, subjects: make([]subject, 3)}
 		rounds, why := st.fit(c.free, 5)
-		if rounds != c.rounds || st.alone != c.alone || !strings.Contains(why, c.why) || (why == "") != (c.why == "") {
-			t.Errorf("%s: %d rounds, alone %v, %q", name, rounds, st.alone, why)
+		if rounds != c.rounds || st.apart != c.alone || !strings.Contains(why, c.why) || (why == "") != (c.why == "") {
+			t.Errorf("%s: %d rounds, alone %v, %q", name, rounds, st.apart, why)
 		}
 	}
 }

@@ -20,6 +20,8 @@ func workloads() []workload {
 	return []workload{
 		{"strings", "SET and GET of random keys, all present, by number of keys and pipeline depth", 3, keys},
 		{"types", "commands on each data type, by number of members", 3, types},
+		{"defaults", "the default tests of redis-benchmark on an empty server, by -r and pipeline depth", 3, asTyped},
+		{"elements", "memory of an element of each data type, by size of the collections", 1, elements},
 		{"sizes", "SET and GET by size of the values", 3, sizes},
 		{"connections", "SET and GET by number of connections, and the memory of idle ones", 3, connections},
 		{"latency", "GETs at a fixed rate while SETs arrive at another", 3, latency},

@@ -133,7 +133,7 @@ func (c *checker) leaf(p *page, low, high []byte) error {
 		if unique {
 			names[string(key)] = true
 		}
-		c.sum += xxh3.HashSeed(key, xxh3.Hash(value))
+		c.sum += xxh3.HashSeed(key, xxh3.Hash(bytes.TrimRight(value, "\x00"))) // see pad
 		off = next
 	}
 	return nil

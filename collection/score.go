@@ -9,12 +9,43 @@ import (
 )
 
 // A score is stored with the highest byte first and without the zeros at its end, because small
-// integers end with many zeros.
+// integers end with many zeros. Some zeros are kept if all scores of a page then have the same length: see pad.
 
 func putScore(b *[8]byte, score float64) []byte {
 	x := math.Float64bits(score)
 	binary.BigEndian.PutUint64(b[:], x)
 	return b[:8-bits.TrailingZeros64(x)/8]
+}
+
+// mostPadded is the number of zeros that are added at once to all scores of a page. Their lengths would take
+// as many bytes.
+const mostPadded = 2
+
+// pad returns a score with zeros at its end, so that the page keeps sameLengths when it gets the member. Such a
+// page is smaller, and can be bisected. If the score is a little longer than the others, pad adds zeros to
+// these, which moves the current place. The score must be a result of putScore.
+func (t *tree) pad(member, score []byte) []byte {
+	p := t.at.leaf
+	if !p.has(sameLengths) || p.len() == 0 || len(member) != int(p.b[3]) {
+		return score
+	}
+	width := int(p.b[4])
+	if len(score) <= width {
+		return score[:width]
+	}
+	if len(score) > width+mostPadded {
+		return score
+	}
+	i, items := p.index(t.at.off), p.items()
+	wider := make([]byte, len(items)*len(score))
+	for j := range items {
+		copy(wider, items[j].value)
+		items[j].value, wider = wider[:len(score)], wider[len(score):]
+	}
+	t.pages.change(p)
+	p.b, p.own = pack(t.flags, items), true
+	t.at.off = p.offset(i)
+	return score
 }
 
 func readScore(b []byte) float64 {

@@ -91,7 +91,7 @@ func (z *SortedSet) Update(member []byte, f func(old float64, exists bool) (scor
 		return
 	}
 	if z.large() {
-		z.members.put(member, putScore(&z.buffer, score), found)
+		z.members.put(member, z.members.pad(member, putScore(&z.buffer, score)), found)
 	}
 	if found {
 		z.changeScores(member, old, true)

@@ -73,7 +73,7 @@ func (z *SortedSet) settleScores() {
 		if t.at.off = t.at.leaf.findScore(x.Name, x.Score); x.remove {
 			t.remove(1)
 		} else {
-			t.insert(x.Name, putScore(&z.buffer, x.Score))
+			t.insert(x.Name, t.pad(x.Name, putScore(&z.buffer, x.Score)))
 		}
 	}
 	z.pending.reset()

@@ -61,6 +61,8 @@ type Config struct {
 	LSMThreads         int   // goroutines that read, and as many that read for writes; 0 suits the machine
 
 	Small Small
+	// These two change nothing.
+	ListNodeSize, ListCompressDepth int
 
 	Cluster        bool          // take part in a cluster
 	ClusterName    string        // nodes with other names are rejected
