@@ -230,7 +230,7 @@ func basePCall(s *State, l *vm.LState) int {
 		l.Push(vm.LFalse)
 		return 1
 	}
-	n := s.protected(l, l.GetTop()-1, s.keepError)
+	n := s.protected(l, l.GetTop()-1, nil)
 	if t, ok := l.Get(-1).(*vm.LTable); ok && l.Get(1) == vm.LFalse {
 		if text, ok := t.RawGetString("err").(vm.LString); ok {
 			l.Pop(1)
@@ -241,18 +241,15 @@ func basePCall(s *State, l *vm.LState) int {
 }
 
 func baseXPCall(s *State, l *vm.LState) int {
-	handler, ok := s.any(l, 2).(*vm.LFunction)
-	if !ok {
-		handler = s.keepError
-	}
+	handler, _ := s.any(l, 2).(*vm.LFunction)
 	l.SetTop(1)
 	return s.protected(l, 0, handler)
 }
 
 // protected calls the function at index 1 with n arguments, and pushes the results of pcall. handler
-// converts the error.
+// converts the error, unless it is nil.
 func (s *State) protected(l *vm.LState, n int, handler *vm.LFunction) int {
-	if err := l.PCall(n, vm.MultRet, handler); err != nil {
+	if err := s.catch(l, n, vm.MultRet, s.keepError, handler); err != nil {
 		l.SetTop(0)
 		l.Push(vm.LFalse)
 		l.Push(errorValue(err))
@@ -260,15 +257,6 @@ func (s *State) protected(l *vm.LState, n int, handler *vm.LFunction) int {
 	}
 	l.Insert(vm.LTrue, 1)
 	return l.GetTop()
-}
-
-// keepError returns an error as it is, but in Lua's words.
-func keepError(s *State, l *vm.LState) int {
-	l.SetTop(1)
-	if text, ok := l.Get(1).(vm.LString); ok && s.running != nil {
-		l.Push(vm.LString(s.running.names.plain(string(text))))
-	}
-	return 1
 }
 
 func errorValue(err error) vm.LValue {

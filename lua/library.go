@@ -55,7 +55,7 @@ func (s *State) register(library *Script, limit time.Duration, late error) (*reg
 	}()
 	s.meter.begin(limit, late)
 	s.l.Push(s.l.NewFunctionFromProto(library.proto))
-	err := s.l.PCall(0, 0, s.noteError)
+	err := s.catch(s.l, 0, 0, s.noteError, nil)
 	s.l.SetTop(0)
 	switch {
 	case s.meter.stop != nil:

@@ -93,6 +93,19 @@ func TestScripts(t *testing.T) {
 		{"return {struct.unpack('>I2c3', struct.pack('>I2c3', 258, 'abc'))}", "*3\r\n:258\r\n$3\r\nabc\r\n:6\r\n"},
 		{"return bit.bor(1, 6)", ":7\r\n"},
 		{"return string.format('%.17g %.17g %.17g', 1e17 % 7, 1 % 0.1, 5.3 % -2)", "$24\r\n0 0 -0.70000000000000018\r\n"},
+		{"local f pcall(function() local x = 42 f = function() return x end error('e') end) local a, b, c = 1, 2, 3 return f()", ":42\r\n"},
+		{"local f xpcall(function() local x = 42 f = function() return x end error('e') end, function() error('again') end) " +
+			"local a, b, c = 1, 2, 3 return f()", ":42\r\n"},
+		{"local n = 0 local function inc() n = n + 1 end pcall(function() pcall(inc) error('e') end) inc() return n", ":2\r\n"},
+		{"return coroutine.wrap(function() local n = 0 local function inc() n = n + 1 end " +
+			"pcall(function() pcall(inc) error('e') end) inc() return n end)()", ":2\r\n"},
+		{"return {xpcall(function() error({}) end, function(e) return type(e) end)}", "*2\r\n$-1\r\n$5\r\ntable\r\n"},
+		{"local f for i = 1, 3 do if i == 2 then local y = 77 f = function() return y end break end end " +
+			"local a, b, c, d, e, g = 1, 2, 3, 4, 5, 6 return f()", ":77\r\n"},
+		{"local f while true do do local y = 77 f = function() return y end break end end local a, b = 1, 2 return f()", ":77\r\n"},
+		{"local f repeat do local y = 77 f = function() return y end break end until false local a, b = 1, 2 return f()", ":77\r\n"},
+		{"local f for _ in pairs({1}) do do local y = 77 function f() return y end break end end " +
+			"local a, b, c, d, e, g = 1, 2, 3, 4, 5, 6 return f()", ":77\r\n"},
 		{"local a, b = 1, 2 a, b = b, a return {a, b}", "*2\r\n:2\r\n:1\r\n"},
 		{"local a, b = 48, 18 while b ~= 0 do a, b = b, a % b end return a", ":6\r\n"},
 		{"local t, v = {}, 1 v = t.a and t.a.b return v == nil", ":1\r\n"},

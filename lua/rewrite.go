@@ -16,6 +16,7 @@ import (
 //   - It reads 010 as an octal number.
 //   - It calculates the exact remainder for a%b: see modulo.
 //   - It assigns values to local variables before it has calculated all of them: see assignment.
+//   - A break may leave the variables of a closure to other uses: see loop.
 //
 // These functions are local variables of the script, whose names no script can use. text is for
 // constants.
@@ -48,6 +49,8 @@ const (
 type rewriter struct {
 	depth     int
 	tooDeep   bool
+	breaks    int // seen so far
+	functions int // seen so far
 	uses      map[string]bool
 	names     names
 	constants constants
@@ -144,6 +147,22 @@ func (r *rewriter) inner(stmts []ast.Stmt, exprs ...*ast.Expr) {
 	r.constants.depth--
 }
 
+// loop is inner for the body of a loop. At a break, gopher-lua closes upvalues only if a closure uses a variable of
+// the body's outermost block. So a body with a break and a function begins with such a closure, which is never made.
+func (r *rewriter) loop(stmts *[]ast.Stmt, exprs ...*ast.Expr) {
+	breaks, functions := r.breaks, r.functions
+	if r.inner(*stmts, exprs...); r.breaks == breaks || r.functions == functions || len(*stmts) == 0 {
+		return
+	}
+	const name = "(captured)"
+	line := (*stmts)[0].Line()
+	closure := at(&ast.FunctionExpr{ParList: &ast.ParList{},
+		Stmts: []ast.Stmt{at(&ast.ReturnStmt{Exprs: []ast.Expr{at(&ast.IdentExpr{Value: name}, line)}}, line)}}, line)
+	never := at(&ast.IfStmt{Condition: at(&ast.FalseExpr{}, line),
+		Then: []ast.Stmt{at(&ast.ReturnStmt{Exprs: []ast.Expr{closure}}, line)}}, line)
+	*stmts = append([]ast.Stmt{at(&ast.LocalAssignStmt{Names: []string{name}}, line), never}, *stmts...)
+}
+
 // target is expr for what gets a value, so it must not be replaced.
 func (r *rewriter) target(e ast.Expr) {
 	if a, ok := e.(*ast.AttrGetExpr); ok {
@@ -165,9 +184,11 @@ func (r *rewriter) stmt(stmt ast.Stmt) {
 	case *ast.DoBlockStmt:
 		r.block(s.Stmts)
 	case *ast.WhileStmt:
-		r.inner(s.Stmts, &s.Condition)
+		r.loop(&s.Stmts, &s.Condition)
 	case *ast.RepeatStmt:
-		r.inner(s.Stmts, &s.Condition)
+		r.loop(&s.Stmts, &s.Condition)
+	case *ast.BreakStmt:
+		r.breaks++
 	case *ast.IfStmt:
 		s.Condition = r.expr(s.Condition)
 		r.block(s.Then)
@@ -176,13 +197,14 @@ func (r *rewriter) stmt(stmt ast.Stmt) {
 		s.Init = r.loopNumber(s.Init, "initial value")
 		s.Limit = r.loopNumber(s.Limit, "limit")
 		s.Step = r.loopNumber(s.Step, "step")
-		r.inner(s.Stmts)
+		r.loop(&s.Stmts)
 	case *ast.GenericForStmt:
 		r.exprs(s.Exprs)
-		r.inner(s.Stmts)
+		r.loop(&s.Stmts)
 	case *ast.FuncDefStmt:
 		r.target(s.Name.Func)
 		r.target(s.Name.Receiver)
+		r.functions++
 		r.inner(s.Func.Stmts)
 	case *ast.ReturnStmt:
 		r.exprs(s.Exprs)
@@ -244,6 +266,7 @@ func (r *rewriter) rewritten(expr ast.Expr) ast.Expr {
 	case *ast.UnaryLenOpExpr:
 		return r.call(lengthName, e.Line(), r.expr(e.Expr))
 	case *ast.FunctionExpr:
+		r.functions++
 		r.inner(e.Stmts)
 	case *ast.StringConcatOpExpr:
 		return r.concat(e)

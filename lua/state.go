@@ -68,7 +68,8 @@ type State struct {
 	libraries   map[*Script]*registration
 	registering *registration // nil unless a library is being loaded
 
-	raised Error // where the last error happened
+	catcher catcher // the innermost one
+	raised  Error   // where the last error happened
 }
 
 // NewState returns an interpreter with all libraries.
@@ -184,7 +185,7 @@ func (s *State) Run(r *Run) error {
 			s.meter.long(len(word))
 		}
 	}
-	err := s.l.PCall(s.l.GetTop()-1, 1, s.noteError)
+	err := s.catch(s.l, s.l.GetTop()-1, 1, s.noteError, nil)
 	result := s.l.Get(-1)
 	s.l.SetTop(0)
 	clear(s.bodies)
