@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -136,6 +137,10 @@ func now(servers ...int) (moment, error) {
 		return moment{}, err
 	}
 	for _, server := range servers {
+		if p, ok := m.others[server]; ok {
+			p.own = cmp.Or(exactTime(server), p.own)
+			m.others[server] = p
+		}
 		used, ok := take(m.others, server)
 		if !ok {
 			return moment{}, errors.New("the server is gone")

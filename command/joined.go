@@ -65,7 +65,7 @@ func (w *worker) join(c *call) bool {
 
 // mayJoin reports whether the client's commands may run together.
 func (w *worker) mayJoin(c *call) bool {
-	return w.srv.coordinator == nil && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
+	return w.srv.coordinator == nil && c.view == nil && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
 		!w.srv.Settings().logsSlow(joinedTime)
 }
 

@@ -89,8 +89,11 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 	t.Locks.Held, t.Locks.Fixed = shardsOf(t.Keys)|t.Locks.Needed, false
 	e.lock(t.Locks.Held)
 	defer e.release(t)
-	size := 0
+	size, cold := 0, len(t.Keys) > 2 && e.UsedBytes() > cachedBytes
 	for i := range t.Keys {
+		if cold && i%fetchKeys == 0 {
+			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Locks.Held, fetchLines)
+		}
 		k := &t.Keys[i]
 		s := &e.shards[shardOf(k.Slot)]
 		at := s.find(k)

@@ -30,7 +30,7 @@ const (
 	keepKeys  = 1024
 	keepArena = 64 << 10
 	// scanKeys is the number of keys up to which a key is found by comparing all of them.
-	scanKeys = 8
+	scanKeys = 32
 )
 
 // The modes of a transaction.
@@ -94,7 +94,7 @@ func (t *transaction) find(k *engine.Key) int {
 	keys := t.eng.Keys
 	if len(keys) < scanKeys {
 		for i := range keys {
-			if keys[i].Is(k) {
+			if keys[i].Hash == k.Hash && keys[i].Is(k) {
 				return i
 			}
 		}
