@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -62,9 +64,11 @@ func durable(b *bench) (all []stage) {
 		st := b.beside(fsync, min(b.opt.durableKeys, 1_000_000), benchmarks(b.opt.depths, "SET")...)
 		if fsync == "everysec" {
 			st.keys.n, st.prepare = b.opt.durableKeys, loadDurably
-			st.measures = slices.Concat(benchmarks(b.opt.depths, "GET"),
-				[]measurement{load{zipf: true, depth: 16}.measurement("GET of Zipfian keys, depth 16")},
-				benchmarks(b.opt.depths, "SET"), []measurement{restart})
+			st.measures = nil
+			for _, reads := range append(benchmarks(b.opt.depths, "GET"), load{zipf: true, depth: 16}.measurement("GET of Zipfian keys, depth 16")) {
+				st.measures = append(st.measures, readFiles, reads)
+			}
+			st.measures = append(append(st.measures, benchmarks(b.opt.depths, "SET")...), restart)
 		}
 		st.subjects = append(b.rldbs("--engine", "bitcask", "--fsync", fsync),
 			b.redises("--appendonly", "yes", "--appendfsync", fsync)...)
@@ -94,6 +98,23 @@ func loadDurably(ctx context.Context, t *trial) error {
 	t.note("memory of a key, its name included", "B", grown/n)
 	t.note("disk of a key", "B", float64(files)/n)
 	return nil
+}
+
+// readFiles brings a server's files into the page cache. Some systems drop what was not used for seconds.
+func readFiles(_ context.Context, t *trial) error {
+	return filepath.WalkDir(t.c.dir, func(path string, d fs.DirEntry, err error) error {
+		var f *os.File
+		if err == nil && d.Type().IsRegular() {
+			if f, err = os.Open(path); err == nil {
+				_, err = io.Copy(io.Discard, f)
+				f.Close()
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // the server has removed it meanwhile
+		}
+		return err
+	})
 }
 
 // restart measures how long a server takes to start with its data.

@@ -25,7 +25,7 @@ type loop struct {
 	spare      [][]byte // reply buffers for sessions, spareBytes in total
 	spareBytes int
 	tasks      []task     // the tasks being handled
-	turns      []*fdConn  // connections that had an event in this round
+	turns      []*fdConn  // connections that have a turn in this round, each once
 	flushing   []*Carried // the guests being flushed
 
 	owner   atomic.Pointer[runner] // the runner that must serve the loop: see crew
@@ -46,6 +46,7 @@ type fdConn struct {
 	fd     int
 	events uint32 // that the loop waits for
 	ready  uint32 // the events of this round
+	posted bool   // it has a turn in this round because of a task
 	pace   interval
 
 	lastRead int // number of bytes
@@ -122,12 +123,16 @@ func (l *loop) handle(r *runner, events []unix.EpollEvent, began time.Duration) 
 	for _, c := range l.turns {
 		c.event(c.ready)
 	}
-	// Replies are sent after all ready commands were executed, so that one Flush of the worker is
-	// enough for all of them.
+	l.settle(r)
+}
+
+// settle ends the turns of a round. Replies are sent only now, so that one Flush of the worker is enough
+// for all of them.
+func (l *loop) settle(r *runner) {
 	r.batch.send(l.turns)
 	for i, c := range l.turns {
+		c.posted, l.turns[i] = false, nil
 		c.s.settle()
-		l.turns[i] = nil
 	}
 	l.turns = l.turns[:0]
 }
@@ -165,7 +170,7 @@ func (l *loop) logError(err error) {
 }
 
 // collect handles what other goroutines have posted. It returns false if the loop must end.
-func (l *loop) collect() bool {
+func (l *loop) collect(r *runner) bool {
 	l.mu.Lock()
 	l.tasks, l.queue = l.queue, l.tasks[:0]
 	fresh, arrived, stop := l.fresh, l.arrived, l.stop
@@ -184,15 +189,14 @@ func (l *loop) collect() bool {
 	for _, t := range l.tasks {
 		if s := t.s; !s.gone {
 			s.take(t)
+			if c := s.tr.(*fdConn); !c.posted {
+				c.posted, l.turns = true, append(l.turns, c)
+			}
 		}
 	}
+	clear(l.tasks)
 	l.flush()
-	for i, t := range l.tasks {
-		if s := t.s; !s.gone {
-			s.settle()
-		}
-		l.tasks[i] = task{}
-	}
+	l.settle(r)
 	return !stop
 }
 

@@ -54,7 +54,7 @@ func (r *runner) serve() {
 			switch to := l.owner.Load(); {
 			case to != r:
 				r.handOver(i, to)
-			case !l.collect():
+			case !l.collect(r):
 				r.remove(i)
 				l.end()
 			default:
