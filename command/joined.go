@@ -43,7 +43,7 @@ func (w *worker) join(c *call) bool {
 	}
 	first, mark := a.next-1, c.w.Len()
 	c.now, c.txn, c.joined, w.joined.call = w.srv.store.Now(c.wall), w.txn, true, c
-	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && w.unobserved(); {
+	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && !c.w.TooLong() && w.unobserved(); {
 		if a.next >= a.ready {
 			w.prefetch()
 		}
@@ -59,6 +59,7 @@ func (w *worker) join(c *call) bool {
 		return false
 	}
 	c.s.Skip(n - 1)
+	c.row, c.args = a.hints[a.next-1].row, a.cmds[a.next-1]
 	w.noteJoined(c, n)
 	return true
 }
@@ -202,16 +203,16 @@ func (j *joined) count(r *row) {
 	}
 }
 
-// noteJoined records n commands from c on, which have taken an equal part of the time. If they were slow
-// together, the slow log shows the first one.
+// noteJoined records n commands, which have taken an equal part of the time. c is the last one. If they were slow
+// together, the slow log shows that one, because a command with a long reply is always the last.
 func (w *worker) noteJoined(c *call, n int) {
 	j, took := &w.joined, w.lap()
 	for _, x := range j.samples {
 		x.took = took / time.Duration(n)
 		w.sample(x)
 	}
-	if last := j.samples[len(j.samples)-1].row; last != c.row {
-		c.cl.last.Store(last)
+	if c.cl.last.Load() != c.row {
+		c.cl.last.Store(c.row)
 	}
 	j.samples = j.samples[:0]
 	w.noteSlow(c, took)

@@ -45,7 +45,7 @@ func (s *State) catch(l *vm.LState, args, results int, first, handler *vm.LFunct
 	s.catcher = catcher{from, handler}
 	err := l.PCall(args, results, first)
 	if err != nil {
-		closeUpvalues(l, from) // in case there was no room to call first
+		closeUpvalues(l, from) // if the stack has overflowed, first was not called, and their values are lost
 	}
 	s.catcher, *hasHandler(l) = outer, had
 	return err

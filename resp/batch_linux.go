@@ -17,9 +17,11 @@ type batch struct {
 const (
 	// batchFrom is the number of sockets from which one call for all is cheaper.
 	batchFrom = 2
+	// mostCalls is the number of sockets of a batch. Further ones of the round have calls of their own.
+	mostCalls = 2 * maxEvents
 	// batchInput is the memory for the requests of a round. Each connection gets twice what it has sent last
 	// time, between leastInput and mostInput. One that needs more is read by itself.
-	batchInput = 256 << 10
+	batchInput = mostCalls * leastInput
 	leastInput = 2 << 10
 	mostInput  = 32 << 10
 )
@@ -31,7 +33,7 @@ type arrival struct {
 	errno syscall.Errno
 }
 
-func (b *batch) open() { b.queue = uring.New(maxEvents) }
+func (b *batch) open() { b.queue = uring.New(mostCalls) }
 
 func (b *batch) close() {
 	if b.queue != nil {
@@ -48,7 +50,7 @@ func (b *batch) receive(conns []*fdConn) {
 		b.input = make([]byte, batchInput)
 	}
 	room := b.input
-	for _, c := range conns {
+	for _, c := range conns[:min(len(conns), mostCalls)] {
 		n := max(2*c.lastRead, leastInput)
 		if c.ready == syscall.EPOLLIN && len(c.s.in) == 0 && c.s.ready() && n <= min(mostInput, len(room)) {
 			c.arrival.bytes, room = room[:n:n], room[n:]
@@ -68,7 +70,7 @@ func (b *batch) send(conns []*fdConn) {
 	if b.queue == nil || len(conns) < batchFrom {
 		return
 	}
-	for _, c := range conns {
+	for _, c := range conns[:min(len(conns), mostCalls)] {
 		if replies := c.s.sendable(); len(replies) > 0 {
 			b.queue.Send(c.fd, replies)
 			b.queued = append(b.queued, c)

@@ -25,7 +25,6 @@ type loop struct {
 	spare      [][]byte // reply buffers for sessions, spareBytes in total
 	spareBytes int
 	tasks      []task     // the tasks being handled
-	turns      []*fdConn  // connections that have a turn in this round, each once
 	flushing   []*Carried // the guests being flushed
 
 	owner   atomic.Pointer[runner] // the runner that must serve the loop: see crew
@@ -104,37 +103,23 @@ func (c *fdConn) drop() {
 	unix.Close(c.fd)
 }
 
-// handle serves the sockets that are ready, as one round of the loop. The round of its runner r has begun
-// at a time that sinceStart has returned.
-func (l *loop) handle(r *runner, events []unix.EpollEvent, began time.Duration) {
-	for i := range events {
-		ev := &events[i]
-		if c := l.conns[ev.Fd]; c != nil {
-			r.served(&c.pace, began)
-			c.ready, l.turns = ev.Events, append(l.turns, c)
-		} else if c := l.guests[ev.Fd]; c != nil {
-			r.served(&c.pace, began)
-			c.event(ev.Events)
-		} else if fd := int(ev.Fd); fd == l.wakeFD || fd == r.wakeFD {
-			drain(fd)
-		}
+// ready takes an event for the round of the runner r, which has begun at a time that sinceStart has returned.
+// It returns false if the event is for none of the loop's connections.
+func (l *loop) ready(r *runner, ev *unix.EpollEvent, began time.Duration) bool {
+	if c := l.conns[ev.Fd]; c != nil {
+		r.served(&c.pace, began)
+		c.ready, r.turns = ev.Events, append(r.turns, c)
+		return true
 	}
-	r.batch.receive(l.turns)
-	for _, c := range l.turns {
-		c.event(c.ready)
+	if c := l.guests[ev.Fd]; c != nil {
+		r.served(&c.pace, began)
+		c.event(ev.Events)
+		return true
 	}
-	l.settle(r)
-}
-
-// settle ends the turns of a round. Replies are sent only now, so that one Flush of the worker is enough
-// for all of them.
-func (l *loop) settle(r *runner) {
-	r.batch.send(l.turns)
-	for i, c := range l.turns {
-		c.posted, l.turns[i] = false, nil
-		c.s.settle()
+	if fd := int(ev.Fd); fd == l.wakeFD || fd == r.wakeFD {
+		drain(fd)
 	}
-	l.turns = l.turns[:0]
+	return false
 }
 
 // end closes the loop and its connections.
@@ -190,13 +175,13 @@ func (l *loop) collect(r *runner) bool {
 		if s := t.s; !s.gone {
 			s.take(t)
 			if c := s.tr.(*fdConn); !c.posted {
-				c.posted, l.turns = true, append(l.turns, c)
+				c.posted, r.turns = true, append(r.turns, c)
 			}
 		}
 	}
 	clear(l.tasks)
 	l.flush()
-	l.settle(r)
+	r.settle()
 	return !stop
 }
 

@@ -15,10 +15,11 @@ import (
 // owner, the runner hands it over between two rounds.
 type runner struct {
 	events  []unix.EpollEvent
-	loops   []*loop       // used only by the goroutine
-	nested  []*loop       // loops besides the first one that have something to do
-	busy    bool          // the last wait returned immediately, because something was ready
-	yielded time.Duration // when it last called the Go scheduler, as returned by sinceStart
+	loops   []*loop           // used only by the goroutine
+	nested  []unix.EpollEvent // of a loop besides the first one
+	turns   []*fdConn         // connections that have a turn in this round, each once
+	busy    bool              // the last wait returned immediately, because something was ready
+	yielded time.Duration     // when it last called the Go scheduler, as returned by sinceStart
 
 	waits   time.Duration // the average of the last waits
 	parking parking
@@ -36,7 +37,7 @@ type runner struct {
 }
 
 func newRunner() (*runner, error) {
-	r := &runner{events: make([]unix.EpollEvent, maxEvents)}
+	r := &runner{events: make([]unix.EpollEvent, maxEvents), nested: make([]unix.EpollEvent, maxEvents)}
 	return r, r.open()
 }
 
@@ -100,7 +101,8 @@ func (r *runner) waitsAt() int {
 	return r.loops[0].ep
 }
 
-// handle handles the first n events of the epoll that waitsAt returns.
+// handle serves the first n events of the epoll that waitsAt returns, and those of the nested epolls, as one
+// round. Clients have their turns about in the order in which their requests have arrived.
 func (r *runner) handle(n int) {
 	if n <= 0 {
 		return
@@ -109,19 +111,42 @@ func (r *runner) handle(n int) {
 		drain(r.wakeFD)
 		return
 	}
-	r.nested = r.nested[:0]
-	for _, l := range r.loops[1:] {
-		if slices.ContainsFunc(r.events[:n], func(ev unix.EpollEvent) bool { return int(ev.Fd) == l.ep }) {
-			r.nested = append(r.nested, l)
+	now, events, full := sinceStart(), r.events[:n], n == len(r.events)
+	for i := range events {
+		if r.loops[0].ready(r, &events[i], now) || full {
+			continue
+		}
+		if at := slices.IndexFunc(r.loops, func(l *loop) bool { return l.ep == int(events[i].Fd) }); at > 0 {
+			r.pollNested(r.loops[at], now)
 		}
 	}
-	now := sinceStart()
-	r.loops[0].handle(r, r.events[:n], now)
-	for _, l := range r.nested {
-		if n := epollPoll(l.ep, r.events); n > 0 {
-			l.handle(r, r.events[:n], now)
+	if full { // the nested epolls would otherwise wait behind all sockets of the first loop
+		for _, l := range r.loops[1:] {
+			r.pollNested(l, now)
 		}
 	}
+	r.batch.receive(r.turns)
+	for _, c := range r.turns {
+		c.event(c.ready)
+	}
+	r.settle()
+}
+
+func (r *runner) pollNested(l *loop, now time.Duration) {
+	for i := range max(epollPoll(l.ep, r.nested), 0) {
+		l.ready(r, &r.nested[i], now)
+	}
+}
+
+// settle ends the turns of a round. Replies are sent only now, so that one Flush of a worker is enough
+// for all of them.
+func (r *runner) settle() {
+	r.batch.send(r.turns)
+	for i, c := range r.turns {
+		c.posted, r.turns[i] = false, nil
+		c.s.settle()
+	}
+	r.turns = r.turns[:0]
 }
 
 // served notes that a connection has a request in the round that began at a time.
@@ -160,6 +185,7 @@ func (r *runner) remove(i int) {
 // nest makes the epoll of the first loop wait, or no longer wait, for the runner's wakeFD and for the
 // epolls of the other loops. So the clients of the first loop need one call of epoll, not two.
 func (r *runner) nest(on bool) {
+	r.parking.leave()
 	for i, l := range r.loops {
 		fd := l.ep
 		if i == 0 {
@@ -203,6 +229,8 @@ func (r *runner) sleep() {
 		r.since.Store(int64(began))
 		if r.waits > parkAfter {
 			n = r.parking.wait(r.waitsAt(), r.events)
+		} else if r.waits < parkAfter/8 {
+			r.parking.leave()
 		}
 		if n == 0 {
 			n, _ = unix.EpollWait(r.waitsAt(), r.events, -1)

@@ -96,3 +96,56 @@ func TestRunnerThatHasEnded(t *testing.T) {
 	// closed.
 	srv.crew.assign(4)
 }
+
+// TestManyRepliesAtOnce: a gate opens for more clients of a loop than one batch takes.
+func TestManyRepliesAtOnce(t *testing.T) {
+	h, srv := newToyWith(t, Options{Limits: DefaultLimits(), Loops: 1})
+	dial, g := dialer(t, srv, "tcp"), new(Gate)
+	h.gate.Store(g)
+	var clients []net.Conn
+	for i := range mostCalls + 50 {
+		clients = append(clients, dial())
+		send(t, clients[i], fmt.Sprintf("echo %d\r\n", 1000+i))
+	}
+	until(t, "all wait", func() bool { return waitAt(g) == len(clients) })
+	inOneRound(srv, g.Open)
+	for i, nc := range clients {
+		expect(t, nc, fmt.Sprintf("$4\r\n%d\r\n", 1000+i))
+	}
+}
+
+// inOneRound calls f on the goroutine of the first loop, which does nothing else meanwhile.
+func inOneRound(srv *Server, f func()) {
+	done := make(chan struct{})
+	srv.Each(func(s *Session) bool {
+		if s.ID() == 1 { // the first client has the first loop
+			s.InTurn(func() {
+				f()
+				close(done)
+			})
+		}
+		return true
+	})
+	<-done
+}
+
+// TestOrderOfArrival: requests that wait for a runner are served in the order of their arrival, whatever
+// their loops are. Programs subscribe on one connection, and publish on another one without waiting.
+func TestOrderOfArrival(t *testing.T) {
+	h, srv := newToyWith(t, Options{Limits: DefaultLimits(), Loops: 2, Adapt: true})
+	dial := dialer(t, srv, "unix")
+	clients := []net.Conn{dial(), dial()}
+	until(t, "both are served", func() bool { return h.open.Load() == 2 })
+	for round := range 2 {
+		until(t, "the runner sleeps", func() bool { return srv.crew.runners[0].since.Load() != 0 })
+		inOneRound(srv, func() {
+			send(t, clients[round], "later\r\n")
+			send(t, clients[1-round], "later\r\n")
+		})
+		until(t, "both have run", func() bool { return len(h.promised()) == 2*round+2 })
+		all := h.promised()
+		if first, second := all[2*round].s.ID(), all[2*round+1].s.ID(); (first < second) != (round == 0) {
+			t.Errorf("round %d: client %d was served before client %d", round, first, second)
+		}
+	}
+}

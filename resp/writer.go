@@ -31,6 +31,9 @@ func (w *Writer) Proto() int { return int(w.proto) }
 // Len returns the number of bytes written.
 func (w *Writer) Len() int { return len(w.buf) }
 
+// TooLong reports whether a reply was dropped. The client is then closed.
+func (w *Writer) TooLong() bool { return w.tooLong }
+
 // Bytes returns what was written so far. It is valid until the next call.
 func (w *Writer) Bytes() []byte { return w.buf }
 
