@@ -16,10 +16,10 @@ const module = "github.com/rldb/rldb"
 // layers are the packages of this module that each package may import, as docs/architecture.md
 // explains, and why it may not import more. Packages that are not listed fail the test.
 var layers = map[string]struct{ may, why string }{
-	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory membership metrics record
+	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics record
 		replication/peer replication/replica resp system`,
 		"main wires everything"},
-	"cluster": {`clock command engine membership metrics record replication replication/coordinator
+	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator
 		replication/peer replication/repair replication/replica ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},
 	"system":     {"", "what the operating system gives does not depend on what it is for"},
@@ -31,14 +31,16 @@ var layers = map[string]struct{ may, why string }{
 	"uring":      {"", "system calls do not depend on what the bytes mean"},
 	"resp":       {"uring", "the front end must not know what commands mean or where data is stored"},
 	"collection": {"", "collections must not know where they are stored"},
+	"acl":        {"glob textfile", "users must not know connections, nodes or what commands do"},
+	"eviction":   {"", "policies are pure"},
 	"lua":        {"", "scripts are pure: commands, keys and replies are the Host's"},
-	"command": {`collection engine glob lua metrics record replication/coordinator replication/replica resp ring`,
+	"command": {`acl collection engine eviction glob lua metrics record replication/coordinator replication/replica resp ring`,
 		"commands must not know wire bytes, peers or the configuration"},
 	"metrics": {"", "figures look the same wherever they come from"},
 	"replication": {`record replication/coordinator replication/quorum replication/remote replication/repair
 		replication/replica replication/task ring`,
 		"replication must not know sockets, the configuration or the member map"},
-	"replication/replica": {"clock collection engine record ring", "a replica must not know quorums or commands"},
+	"replication/replica": {"clock collection engine eviction record ring", "a replica must not know quorums or commands"},
 	"replication/peer":    {"clock", "peers carry bytes and must not know what they mean"},
 	"replication/quorum": {`record ring`,
 		"quorums decide: they must not know sockets, engines or the replica's code"},
