@@ -63,11 +63,18 @@ func Hash(name []byte) uint64 { return murmur3.Sum64(name) }
 // digests do not need the value.
 type Meta [16]byte
 
+// Use is three opaque bytes that a Cache keeps with each entry, in memory only. They are zero until they are set.
+type Use = [3]byte
+
+// Toucher returns the Use of an entry after an access. It is called under the rules of Decide.
+type Toucher interface{ Touch(Use) Use }
+
 // Entry is what an engine stores under a key. Value is the engine's own memory. It is valid until
 // the call that received the Entry returns, and must not be changed.
 type Entry struct {
 	Found bool
 	Meta  Meta
+	Use   Use    // before the transaction has touched it
 	Ref   uint32 // says where the entry is, if it is not 0: see Txn.Add
 	Room  int    // the length up to which Edit can make Value longer; 0 if Edit is not possible
 	Value []byte
@@ -91,6 +98,7 @@ const (
 type Change struct {
 	Action Action
 	Meta   Meta
+	Use    Use // only for Put; zero keeps that of the old entry
 	Head   []byte
 	Body   []byte
 	At     int // only for Edit
@@ -183,6 +191,14 @@ type Ordered interface {
 	// InOrder reports whether Try never executes writes, and started writes take effect and become
 	// visible in the order of their start.
 	InOrder() bool
+}
+
+// Cache is an optional interface of engines that free memory when an entry is removed. They keep a Use.
+type Cache interface {
+	// Use returns the Use of an entry, and then touches it unless touch is nil. It never waits for a disk.
+	Use(k Key, touch Toucher) (u Use, found bool)
+	// HeldBytes is UsedBytes without the room that new entries can use, and without what is held only for a moment.
+	HeldBytes() int64
 }
 
 // Noter is an optional interface of engines that keep a note of their caller from a clean stop to

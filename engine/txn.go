@@ -38,6 +38,8 @@ type Txn struct {
 	// Parts says that Decide looks only at small parts of the value of a single key, and changes it only
 	// with Edit if it has Room. Then it may run on a connection loop even if the value is Large.
 	Parts bool
+	// Touch makes a Cache touch the entries of Keys, in any Mode. It may be nil.
+	Touch Toucher
 
 	Old []Entry  // the entry of Keys[i], valid during Decide
 	New []Change // the change of Keys[i]

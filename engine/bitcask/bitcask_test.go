@@ -78,6 +78,10 @@ func TestEngine(t *testing.T) {
 	}
 }
 
+func TestUse(t *testing.T) {
+	enginetest.Cache(t, func(t *testing.T, dir string) engine.Engine { return open(t, Options{Dir: dir, FS: hasty{OS()}}) })
+}
+
 // TestUpgrade: the directory has its old format until it needs the new one.
 func TestUpgrade(t *testing.T) {
 	enginetest.Upgrade(t, func(t *testing.T, dir string) engine.Engine { return open(t, Options{Dir: dir, FS: hasty{OS()}}) })

@@ -187,6 +187,14 @@ func (e *Engine) Upgraded() bool { return e.format.Full() }
 // does not grow with the data.
 func (e *Engine) UsedBytes() int64 { return e.indexBytes() + e.ledger.pending.Load() }
 
+// HeldBytes implements engine.Cache.
+func (e *Engine) HeldBytes() int64 { return e.index.HeldBytes() + e.marked.Load() }
+
+// Use implements engine.Cache.
+func (e *Engine) Use(k engine.Key, touch engine.Toucher) (engine.Use, bool) {
+	return e.index.Use(k, touch)
+}
+
 // indexBytes returns the memory that grows with the number of keys.
 func (e *Engine) indexBytes() int64 { return e.index.UsedBytes() + e.marked.Load() }
 

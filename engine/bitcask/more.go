@@ -24,7 +24,7 @@ func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok
 	}
 	loc := parseLocation(old.Value)
 	s := o.dependOn(&k, loc)
-	e = engine.Entry{Found: true, Meta: old.Meta}
+	e = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
 	if t.Mode == engine.MetaOnly {
 		return e, true
 	}

@@ -108,7 +108,7 @@ func (e *Engine) newOp(t *engine.Txn) *op {
 	o.e, o.t = e, t
 	t.Source = o
 	o.inner.Keys, o.inner.Step, o.inner.Mode = t.Keys, o, engine.Read
-	if t.Mode != engine.Read {
+	if o.inner.Touch = t.Touch; t.Mode != engine.Read {
 		o.inner.Mode = engine.Write // MetaOnly needs the location, too
 	}
 	if len(t.Keys) > cap(o.values) {
@@ -145,6 +145,7 @@ func (o *op) run() bool {
 	for i := 0; ; i++ {
 		o.locked = o.mayWait && i >= maxAttempts
 		o.e.index.Try(&o.inner)
+		o.inner.Touch = nil // further attempts are not further accesses
 		if o.inner.Err != nil {
 			o.t.Err = o.inner.Err
 			if len(o.entries) > 0 { // the log has changes for which the index has no memory
@@ -201,7 +202,7 @@ func (o *op) look(i int, old *engine.Entry) {
 		o.t.Old[i] = engine.Entry{}
 		return
 	}
-	o.t.Old[i] = engine.Entry{Found: true, Meta: old.Meta}
+	o.t.Old[i] = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
 	loc := parseLocation(old.Value)
 	s := o.dependOn(&o.t.Keys[i], loc)
 	if o.t.Mode == engine.MetaOnly {
@@ -298,7 +299,7 @@ func (o *op) commit(x *engine.Txn) {
 		}
 		v := &o.values[i]
 		loc := location{off: en.off, segment: s.Number, value: uint32(len(ch.Head) + len(ch.Body))}
-		x.New[i] = engine.Change{Action: engine.Put, Meta: ch.Meta, Head: appendLocation(v.encoded[:0], loc)}
+		x.New[i] = engine.Change{Action: engine.Put, Meta: ch.Meta, Use: ch.Use, Head: appendLocation(v.encoded[:0], loc)}
 		o.e.addLive(s, &o.t.Keys[i], loc.value)
 	}
 }

@@ -37,6 +37,7 @@ const (
 type arena struct {
 	page        int
 	used        atomic.Int64 // bytes of touched pages, including those kept dirty, and of charged bookkeeping
+	charged     atomic.Int64 // that bookkeeping
 	limit       int64        // bound for used; tests set it
 	unmapAtOnce bool         // large blocks are unmapped at once, not by unmapPending
 
@@ -136,7 +137,10 @@ func (a *arena) touch(b *block, n int) {
 }
 
 // charge counts n bytes of bookkeeping on the Go heap as used.
-func (a *arena) charge(n int) { a.used.Add(int64(n)) }
+func (a *arena) charge(n int) {
+	a.used.Add(int64(n))
+	a.charged.Add(int64(n))
+}
 
 // put returns a block to the arena.
 func (a *arena) put(b block) {

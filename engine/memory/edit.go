@@ -26,7 +26,9 @@ func (s *shard) edit(r ref, ch *engine.Change) {
 	if n := ch.At + len(ch.Body); n > old {
 		_, at := e.nameRange()
 		b := s.heap.slab(r.slab())
-		b.size = uint32(roundUp(at+uvarintLen(n)+n, s.heap.arena.page))
+		size := roundUp(at+uvarintLen(n)+n, s.heap.arena.page)
+		s.heap.held.Add(int64(size) - int64(b.size))
+		b.size = uint32(size)
 		s.heap.arena.touch(&b.block, int(b.size))
 		e = s.heap.entry(r)
 		binary.PutUvarint(e[at:], uint64(n))

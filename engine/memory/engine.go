@@ -21,6 +21,7 @@ type Engine struct {
 
 var (
 	_ engine.Engine   = (*Engine)(nil)
+	_ engine.Cache    = (*Engine)(nil)
 	_ engine.Upgrader = (*Engine)(nil)
 )
 
@@ -40,7 +41,7 @@ func newEngine(limit int64) *Engine {
 	e := &Engine{arena: newArena(limit)}
 	e.started.init()
 	for i := range e.shards {
-		e.shards[i].heap = newHeap(e.arena)
+		e.shards[i].heap.arena, e.shards[i].heap.slabs = e.arena, 1
 	}
 	return e
 }
@@ -104,6 +105,28 @@ func (e *Engine) Stats() engine.Stats {
 
 // UsedBytes returns Stats().UsedBytes, but is cheap enough to be called before every write.
 func (e *Engine) UsedBytes() int64 { return e.arena.used.Load() }
+
+// HeldBytes implements engine.Cache.
+func (e *Engine) HeldBytes() int64 {
+	n := e.arena.charged.Load()
+	for i := range e.shards {
+		n += e.shards[i].heap.held.Load()
+	}
+	return n
+}
+
+// Use implements engine.Cache.
+func (e *Engine) Use(k engine.Key, touch engine.Toucher) (u engine.Use, found bool) {
+	if e.closed.Load() {
+		return u, false
+	}
+	s := &e.shards[shardOf(k.Slot)]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var old engine.Entry
+	s.read(s.find(&k), engine.MetaOnly, touch, &old)
+	return old.Use, old.Found
+}
 
 // Sync does nothing, because nothing is on disk.
 func (e *Engine) Sync() error { return e.check() }

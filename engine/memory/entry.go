@@ -12,6 +12,7 @@ import (
 //
 //	place   2       the slot's number within its shard, and its space: see placeOf
 //	meta   16
+//	use     3
 //	names   1 … 5   length of the name, as a uvarint
 //	hash    8       only if the name is long
 //	name
@@ -24,7 +25,8 @@ type entry []byte
 
 const (
 	metaAt = 2
-	nameAt = metaAt + len(engine.Meta{})
+	useAt  = metaAt + len(engine.Meta{})
+	nameAt = useAt + len(engine.Use{})
 
 	// longName is the length from which an entry stores the hash of its name, so that no step has
 	// to hash a longer name.
@@ -43,6 +45,7 @@ func entrySize(name, value int) int {
 // init writes the entry of k, except for its meta and value.
 func (e entry) init(k *engine.Key) {
 	binary.LittleEndian.PutUint16(e, placeOf(k.Slot, k.Space))
+	*e.use() = engine.Use{}
 	n := nameAt + binary.PutUvarint(e[nameAt:], uint64(len(k.Name)))
 	if len(k.Name) >= longName {
 		binary.LittleEndian.PutUint64(e[n:], k.Hash)
@@ -52,7 +55,8 @@ func (e entry) init(k *engine.Key) {
 }
 
 func (e entry) place() uint16      { return binary.LittleEndian.Uint16(e) }
-func (e entry) meta() *engine.Meta { return (*engine.Meta)(e[metaAt:nameAt]) }
+func (e entry) meta() *engine.Meta { return (*engine.Meta)(e[metaAt:useAt]) }
+func (e entry) use() *engine.Use   { return (*engine.Use)(e[useAt:nameAt]) }
 
 // nameRange returns the position of the name.
 func (e entry) nameRange() (from, to int) {
@@ -102,7 +106,9 @@ func (e entry) set(ch *engine.Change) {
 	} else {
 		binary.PutUvarint(e[at:], uint64(n))
 	}
-	*e.meta() = ch.Meta
+	if *e.meta() = ch.Meta; ch.Use != (engine.Use{}) {
+		*e.use() = ch.Use
+	}
 }
 
 // copyStep bounds a single copy. The scheduler cannot interrupt a copy: until it ends, no other

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"math/bits"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/rldb/rldb/engine"
@@ -40,9 +41,10 @@ func (r ref) index() int   { return int(r & (maxIndex - 1)) }
 // if and only if it has room and is not being emptied.
 type heap struct {
 	arena   *arena
-	pages   []*slabPage // slab i is pages[i/slabsToPage][i%slabsToPage]
-	slabs   uint32      // number of slabs ever used, plus 1, because slab 0 is never used
-	unused  uint32      // ring of slab numbers that can be reused, or 0
+	held    atomic.Int64 // bytes of the live objects; it may be read without the lock
+	pages   []*slabPage  // slab i is pages[i/slabsToPage][i%slabsToPage]
+	slabs   uint32       // number of slabs ever used, plus 1, because slab 0 is never used
+	unused  uint32       // ring of slab numbers that can be reused, or 0
 	classes [classes]classState
 	sparse  [(classes + 63) / 64]uint64 // set of sparse classes
 }
@@ -61,8 +63,6 @@ type classState struct {
 	emptying uint32 // the slab that is being emptied, or 0: see evacuate.go
 	cursor   uint32 // the next object of that slab to move
 }
-
-func newHeap(a *arena) heap { return heap{arena: a, slabs: 1} }
 
 func (h *heap) slab(i uint32) *slab { return &h.pages[i/slabsToPage][i%slabsToPage] }
 
@@ -156,6 +156,7 @@ func (h *heap) place(i uint32) ref {
 	state := &h.classes[s.class]
 	index := s.take()
 	state.live++
+	h.held.Add(int64(s.size))
 	if index >= int(s.carved) {
 		s.carved++
 		state.carved++
@@ -173,6 +174,7 @@ func (h *heap) free(r ref) {
 	s := h.slab(i)
 	state := &h.classes[s.class]
 	state.live--
+	h.held.Add(-int64(s.size))
 	s.put(r.index())
 	switch {
 	case s.live == 0:

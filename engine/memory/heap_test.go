@@ -17,7 +17,7 @@ func TestHeap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newArena(math.MaxInt64)
 		defer a.release()
-		h := newHeap(a)
+		h := heap{arena: a, slabs: 1}
 		sizes := rapid.SampledFrom([]int{1, 20, 124, 128, 1000, 5000, maxEntry, maxEntry + 1, 300_000})
 		live, refs := map[ref]class{}, []ref(nil)
 		marks := map[ref]byte{}
@@ -62,7 +62,7 @@ func fillEnds(b []byte, mark byte) { b[0], b[len(b)-1] = mark, mark }
 func TestNewTablesAndNodesAreEmpty(t *testing.T) {
 	a := newArena(math.MaxInt64)
 	defer a.release()
-	h := newHeap(a)
+	h := heap{arena: a, slabs: 1}
 	for range 2 {
 		r, err := h.newTable(tableClass(100))
 		if err != nil || !bytes.Equal(h.bytes(r), make([]byte, len(h.bytes(r)))) {

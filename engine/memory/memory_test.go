@@ -11,4 +11,5 @@ import (
 func TestConformance(t *testing.T) {
 	open := func(*testing.T, string) engine.Engine { return memory.New() }
 	enginetest.Run(t, open, enginetest.Caps{})
+	t.Run("Cache", func(t *testing.T) { enginetest.Cache(t, open) })
 }

@@ -46,7 +46,7 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 	}
 	e.fetch(keys, t.Locks.Held, wholeLines)
 	for i := range keys {
-		if !e.shards[shardOf(keys[i].Slot)].entry(t, &keys[i], &to[i]) {
+		if !e.shards[shardOf(keys[i].Slot)].entry(t, &keys[i], nil, &to[i]) {
 			return false
 		}
 	}

@@ -74,13 +74,16 @@ func (s *shard) other(place uint16) *slots {
 	return p.Load()
 }
 
-// read sets to to the entry at a location.
-func (s *shard) read(at location, mode engine.Mode, to *engine.Entry) {
+// read sets to to the entry at a location, and touches it unless touch is nil.
+func (s *shard) read(at location, mode engine.Mode, touch engine.Toucher, to *engine.Entry) {
 	if *to = (engine.Entry{}); at.ref == 0 {
 		return
 	}
 	e := s.heap.entry(at.ref)
-	to.Found, to.Meta, to.Ref = true, *e.meta(), uint32(at.ref)
+	to.Found, to.Meta, to.Use, to.Ref = true, *e.meta(), *e.use(), uint32(at.ref)
+	if touch != nil {
+		*e.use() = touch.Touch(*e.use())
+	}
 	if mode != engine.MetaOnly {
 		to.Value = e.value()
 	}
@@ -144,7 +147,10 @@ func (s *shard) overwrite(r ref, ch *engine.Change) {
 
 // replace replaces the key's object with the staged object r.
 func (s *shard) replace(at location, r ref) {
-	s.live += s.heap.entry(r).live() - s.heap.entry(at.ref).live()
+	now, old := s.heap.entry(r), s.heap.entry(at.ref)
+	if s.live += now.live() - old.live(); *now.use() == (engine.Use{}) {
+		*now.use() = *old.use()
+	}
 	t := s.heap.table(at.link)
 	t[at.pos] = newCell(t[at.pos].hash(), r)
 	s.heap.free(at.ref)

@@ -140,7 +140,7 @@ func (e *Engine) mark(t *engine.Txn, set uint64) bool {
 		s := &e.shards[shardOf(k.Slot)]
 		s.marked = append(s.marked, *k)
 		at := s.find(k)
-		s.read(at, t.Mode, &t.Old[i])
+		s.read(at, t.Mode, t.Touch, &t.Old[i])
 		t.Old[i].Ref = 0 // the object may move while the shard is unlocked
 		if at.ref != 0 && s.heap.slab(at.ref.slab()).class != bigClass {
 			t.Old[i].Value = bytes.Clone(t.Old[i].Value)

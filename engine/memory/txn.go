@@ -60,7 +60,7 @@ func (e *Engine) tryOne(t *engine.Txn) bool {
 	if t.Locks.Blocked = s.size(at) > engine.Large && !t.Locks.Wait && !t.Parts || s.isMarked(k); t.Locks.Blocked {
 		return false
 	}
-	s.read(at, t.Mode, &t.Old[0])
+	s.read(at, t.Mode, t.Touch, &t.Old[0])
 	if t.Parts && at.ref != 0 {
 		t.Old[0].Room = s.room(at.ref)
 	}
@@ -101,7 +101,7 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 		if t.Locks.Blocked = size > engine.Large && !t.Locks.Wait || s.isMarked(k); t.Locks.Blocked {
 			return false
 		}
-		s.read(at, t.Mode, &t.Old[i])
+		s.read(at, t.Mode, t.Touch, &t.Old[i])
 	}
 	t.Step.Decide(t)
 	return e.finish(t)
@@ -120,9 +120,13 @@ func (e *Engine) finish(t *engine.Txn) bool {
 }
 
 // Entry implements engine.Source.
-func (e *Engine) Entry(t *engine.Txn, k engine.Key, _ bool) (found engine.Entry, ok bool) {
+func (e *Engine) Entry(t *engine.Txn, k engine.Key, change bool) (found engine.Entry, ok bool) {
+	var touch engine.Toucher
+	if change {
+		touch = t.Touch
+	}
 	n := shardOf(k.Slot)
-	ok = e.take(t, 1<<n) && e.shards[n].entry(t, &k, &found)
+	ok = e.take(t, 1<<n) && e.shards[n].entry(t, &k, touch, &found)
 	return found, ok
 }
 
@@ -141,13 +145,13 @@ func (e *Engine) take(t *engine.Txn, set uint64) bool {
 }
 
 // entry reads the entry of k for a transaction. It returns false if the transaction has to be started.
-func (s *shard) entry(t *engine.Txn, k *engine.Key, to *engine.Entry) bool {
+func (s *shard) entry(t *engine.Txn, k *engine.Key, touch engine.Toucher, to *engine.Entry) bool {
 	at := s.find(k)
 	if s.size(at) > engine.Large && !t.Locks.Wait || s.isMarked(k) {
 		t.Locks.Blocked = true
 		return false
 	}
-	s.read(at, t.Mode, to)
+	s.read(at, t.Mode, touch, to)
 	return true
 }
 
