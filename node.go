@@ -74,14 +74,13 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 		Durable: cfg.Durable(), Tidy: tidy(eng), Cluster: member,
 		Copies: copies, Quorums: command.Quorums{N: cfg.N, R: cfg.R, W: cfg.W, Sloppy: cfg.Sloppy},
 	})
-	if cfg.Durable() {
-		if err := n.commands.KeepFunctions(system.File(filepath.Join(cfg.Dir, "functions"))); err != nil {
-			n.closeStore()
-			return nil, fmt.Errorf("the file functions in %s cannot be read: %w", cfg.Dir, err)
-		}
+	if err := n.loadFiles(cfg); err != nil {
+		n.closeStore()
+		return nil, err
 	}
 	n.front, err = resp.New(n.commands, resp.Options{
 		Loops: loops(cfg), Adapt: cfg.IOThreads == 0, Limits: limits(cfg), Backlog: cfg.TCPBacklog, Log: log,
+		HasPassword: n.commands.HasPassword,
 	})
 	if err != nil {
 		n.closeStore()
@@ -101,6 +100,28 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	}
 	n.watchFiles()
 	return n, nil
+}
+
+// loadFiles loads the functions and the users.
+func (n *node) loadFiles(cfg *conf.Config) error {
+	if cfg.ACLFile != "" {
+		if err := n.commands.UseACLFile(cfg.ACLFile, system.File(cfg.ACLFile)); err != nil {
+			return err
+		}
+	}
+	for _, f := range []struct {
+		name string
+		used bool
+		keep func(command.File) error
+	}{{"functions", cfg.Durable(), n.commands.KeepFunctions}, {"cluster.users", cfg.Cluster, n.commands.KeepUsers}} {
+		if !f.used {
+			continue
+		}
+		if err := f.keep(system.File(filepath.Join(cfg.Dir, f.name))); err != nil {
+			return fmt.Errorf("the file %s in %s cannot be used: %w", f.name, cfg.Dir, err)
+		}
+	}
+	return nil
 }
 
 // openStore makes the node's clocks, and the store above its engine.

@@ -85,7 +85,8 @@ func pingNode(cfg *conf.Config, at string) error {
 		}
 	}
 	addr := net.JoinHostPort(host, port)
-	reply, err := sendPing("tcp", addr, string(cfg.Requirepass), tc)
+	user, password := cfg.Login()
+	reply, err := sendPing("tcp", addr, user, password, tc)
 	if err == nil && reply != "+PONG" {
 		err = fmt.Errorf("%s answers %.80q", addr, reply)
 	}
@@ -99,7 +100,7 @@ func isLoopback(host string) bool {
 
 // sendPing sends PING as a client would, after the password if there is one, and returns the first
 // line of the reply.
-func sendPing(network, addr, password string, tc *tls.Config) (string, error) {
+func sendPing(network, addr, user, password string, tc *tls.Config) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), pingTime)
 	defer cancel()
 	dial := new(net.Dialer).DialContext
@@ -121,7 +122,11 @@ func sendPing(network, addr, password string, tc *tls.Config) (string, error) {
 		return strings.TrimSpace(reply), err
 	}
 	if password != "" {
-		reply, err := send(fmt.Sprintf("*2\r\n$4\r\nAUTH\r\n$%d\r\n%s\r\n", len(password), password))
+		login := "*2\r\n$4\r\nAUTH\r\n"
+		if user != "" {
+			login = fmt.Sprintf("*3\r\n$4\r\nAUTH\r\n$%d\r\n%s\r\n", len(user), user)
+		}
+		reply, err := send(fmt.Sprintf("%s$%d\r\n%s\r\n", login, len(password), password))
 		if err != nil || reply != "+OK" {
 			return reply, err
 		}
@@ -132,7 +137,7 @@ func sendPing(network, addr, password string, tc *tls.Config) (string, error) {
 // answers checks that this node answers at one of its own addresses. Every reply counts, also one that
 // asks for a password, or rejects the certificate.
 func answers(addr net.Addr, tc *tls.Config) error {
-	_, err := sendPing(addr.Network(), addr.String(), "", tc)
+	_, err := sendPing(addr.Network(), addr.String(), "", "", tc)
 	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "remote error" {
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/rldb/rldb/command"
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/membership"
 	"github.com/rldb/rldb/resp"
 	"github.com/rldb/rldb/system"
@@ -45,12 +46,18 @@ func limits(c *conf.Config) resp.Limits {
 		IdleTimeout:  c.Timeout,
 		KeepAlive:    c.TCPKeepalive,
 		Gather:       times(c.IOGather, time.Microsecond),
-		Protected:    c.ProtectedMode && c.Requirepass == "",
+		Protected:    c.ProtectedMode,
 	}
 }
 
 func settings(c *conf.Config) command.Settings {
+	policy := eviction.Named(c.MaxmemoryPolicy)
+	policy.Samples, policy.LogFactor, policy.DecayMinutes = min(c.MaxmemorySamples, 64), c.LFULogFactor, int64(c.LFUDecayTime)
 	return command.Settings{
+		Eviction:         policy,
+		AllChannels:      c.ACLPubsubDefault == "allchannels",
+		DenialsKept:      c.ACLLogMaxLen,
+		TrackedKeys:      c.TrackingTableMaxKeys,
 		RequirePass:      string(c.Requirepass),
 		MaxMemory:        c.Maxmemory,
 		MaxBulk:          c.ProtoMaxBulkLen,
@@ -91,7 +98,7 @@ func (n *node) clusterOptions(c *conf.Config, eng engine.Engine) cluster.Options
 		Quorum:  membership.Quorum{N: c.N, R: c.R, W: c.W, Sloppy: c.Sloppy},
 		Timeout: c.NodeTimeout, Join: c.Join, Durable: c.Durable(), Synced: c.Fsync == "always",
 		RepairRate: c.RepairRate, RebalanceRate: c.RebalanceRate, Quiet: c.TombstoneQuiet,
-		Store: n.store, Log: n.log, Password: func() string { return string(n.live.Config().Requirepass) },
+		Store: n.store, Log: n.log, Login: func() (_, _ string) { return n.live.Config().Login() },
 	}
 	if r, ok := eng.(engine.Refuser); ok {
 		o.Refusal = r.Refusal

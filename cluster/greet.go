@@ -21,10 +21,10 @@ const greetTime = 5 * time.Second
 // certificates.
 func (n *Node) client(addr string, timeout time.Duration) *redis.Client {
 	o := &redis.Options{
-		Addr: addr, Password: n.o.Password(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, PoolSize: 1,
+		Addr: addr, Protocol: 2, DisableIdentity: true, MaxRetries: -1, PoolSize: 1,
 		DialTimeout: timeout, ReadTimeout: timeout, WriteTimeout: timeout, DialerRetries: 1, ContextTimeoutEnabled: true,
 	}
-	if n.o.ClientTLS != nil {
+	if o.Username, o.Password = n.o.Login(); n.o.ClientTLS != nil {
 		o.TLSConfig = n.o.ClientTLS()
 	}
 	return redis.NewClient(o)
@@ -66,7 +66,7 @@ func replyError(text string) error {
 	begins := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
 	switch {
 	case slices.ContainsFunc([]string{"NOAUTH", "WRONGPASS", "ERR AUTH <password> called without"}, begins):
-		return errors.New("it does not accept this node's requirepass, which must be the same in a cluster")
+		return errors.New("it does not accept this node's requirepass, which must be the same in a cluster, or its masteruser and masterauth")
 	case slices.ContainsFunc([]string{"ERR unknown subcommand", "ERR Unknown subcommand", "ERR unknown command",
 		"ERR This instance has cluster support disabled"}, begins):
 		return fmt.Errorf("%w: %s", membership.ErrNotRldb, text)

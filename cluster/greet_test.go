@@ -28,7 +28,7 @@ func TestGreetPassword(t *testing.T) {
 		}
 	}()
 	password := ""
-	n := &Node{o: Options{Password: func() string { return password }}}
+	n := &Node{o: Options{Login: func() (_, _ string) { return "", password }}}
 	for _, password = range []string{"first-word", "second-word"} {
 		if _, err := n.greet(t.Context(), ln.Addr().String(), nil); err == nil {
 			t.Fatal("a rejected greeting succeeds")

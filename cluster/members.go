@@ -44,6 +44,7 @@ func (n *Node) admit(id peer.ID) error {
 // Down implements peer.Watcher: a member does not answer heartbeats.
 func (n *Node) Down(id peer.ID, cause error) {
 	n.replication.MemberDown(ring.ID(id))
+	n.commands.InvalidateAll() // this node may miss its writes
 	if m := n.members.Load(); m != nil {
 		m.Suspect(ring.ID(id), cause.Error())
 	}
@@ -56,6 +57,7 @@ func (n *Node) Up(id peer.ID) {
 		m.Answers(ring.ID(id))
 	}
 	n.agreement.Reached(ring.ID(id))
+	n.sendAllUsers(ring.ID(id))
 }
 
 // Members send each other requests of replication, and these messages, which begin with a byte
@@ -64,6 +66,8 @@ func (n *Node) Up(id peer.ID) {
 const (
 	messageFollows = 1
 	messageView    = 2
+	messageUsers   = 3 // see users.go
+	messageScores  = 4 // see scores.go
 )
 
 var errMessage = errors.New("malformed message")
@@ -84,6 +88,11 @@ func (n *Node) Handle(from peer.ID, born time.Duration, request []byte, answer f
 		}
 		n.commands.Follows(f)
 		answer(nil, nil)
+	case len(request) > 0 && request[0] == messageUsers:
+		changes := bytes.Clone(request[1:])
+		n.asking.Go(func() { answer(nil, n.takeUsers(ring.ID(from), changes)) })
+	case len(request) > 0 && request[0] == messageScores:
+		answer(answerScores(request[1:], n.commands.Score))
 	default:
 		answer(nil, errMessage)
 	}

@@ -35,9 +35,9 @@ type Options struct {
 	Quiet                     time.Duration // see replication.Options
 
 	Store     *replica.Store
-	Refusal   func() error       // returns why the engine refuses writes now; nil: it never does
-	Password  func() string      // returns the current password of clients, which all members share
-	ClientTLS func() *tls.Config // returns the current TLS configuration for client ports of members; nil: plain TCP
+	Refusal   func() error                   // returns why the engine refuses writes now; nil: it never does
+	Login     func() (user, password string) // returns what the node logs in with at client ports of members
+	ClientTLS func() *tls.Config             // returns the current TLS configuration for client ports of members; nil: plain TCP
 	Log       *slog.Logger
 }
 
@@ -80,7 +80,8 @@ type Node struct {
 	watching sync.WaitGroup
 
 	askingTime sync.Map       // the members that are being asked for their time, by peer.ID
-	asking     sync.WaitGroup // their goroutines
+	asking     sync.WaitGroup // their goroutines, and those that take users
+	lacksUsers sync.Map       // the members that have missed a change of users, by ring.ID
 
 	// Only changed uses these.
 	waitingSince time.Time        // when the first view came that commands do not use yet; zero: they use the newest
@@ -159,7 +160,10 @@ func (n *Node) Start(e Entry) error {
 	n.members.Store(members)
 	n.log.Info("cluster ports", "peer", e.PeerPort, "gossip", members.GossipAddr())
 	members.OnChange(n.changed)
-	n.every(progressEvery, n.report)
+	n.every(progressEvery, func(now time.Time) {
+		n.report(now)
+		n.resendUsers()
+	})
 	if n.o.Refusal != nil {
 		n.every(standbyTick, n.watchEngine)
 	}

@@ -34,6 +34,7 @@ type adminState struct {
 type totals struct {
 	front   resp.Counters
 	expired int64
+	evicted int64
 }
 
 func (a *adminState) init(started time.Time) {
@@ -47,15 +48,17 @@ func (a *adminState) init(started time.Time) {
 func (s *Server) totals() totals {
 	now, since := s.grandTotals(), s.admin.since.Load()
 	now.front.Accepted -= since.front.Accepted
+	now.front.Evicted -= since.front.Evicted
 	now.front.Rejected -= since.front.Rejected
 	now.front.In -= since.front.In
 	now.front.Out -= since.front.Out
 	now.expired -= since.expired
+	now.evicted -= since.evicted
 	return now
 }
 
 func (s *Server) grandTotals() totals {
-	return totals{front: s.front.Counters(), expired: s.store.Counters().Expired}
+	return totals{front: s.front.Counters(), expired: s.store.Counters().Expired, evicted: s.evictor.evicted.Load()}
 }
 
 // resetStats resets all counters in INFO.

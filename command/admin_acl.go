@@ -2,34 +2,35 @@ package command
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"time"
+
+	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/resp"
 )
 
-// aclRows returns the row of ACL. The only user is "default", who may do everything. requirepass is
-// its password. Commands that would change users fail.
+// aclRows returns the row of ACL.
 func aclRows() []row {
 	const (
-		ask   = noscript | loading | stale | anywhere
-		asAdm = ask | admin
+		ask     = noscript | loading | stale | anywhere
+		asAdm   = ask | admin
+		changes = noscript | loading | stale | admin
+		users   = "O(N) with N users."
 	)
-	refused := func(name string, arity int, since, syntax string) row {
-		return row{name: name, arity: arity, flags: asAdm, run: cmdACLRefused, since: since, complexity: "O(1)",
-			summary: "Always fails, because there is only the default user.", syntax: syntax}
-	}
 	subs := []row{
-		{name: "whoami", arity: 2, flags: ask, run: func(c *call) { c.w.BulkString(defaultUser) }, since: "6.0.0",
+		{name: "whoami", arity: 2, flags: ask, run: cmdACLWhoAmI, since: "6.0.0",
 			complexity: "O(1)", summary: "Returns the user of this connection."},
 		{name: "cat", arity: -2, flags: ask, run: upTo(3, cmdACLCat),
 			since: "6.0.0", complexity: "O(N) with N commands.", syntax: "[category]",
 			summary: "Lists the categories of commands, or the commands in a category."},
-		{name: "list", arity: 2, flags: asAdm, run: cmdACLList, since: "6.0.0", complexity: "O(1)",
+		{name: "list", arity: 2, flags: asAdm, run: listUsers((*acl.User).String), since: "6.0.0", complexity: users,
 			summary: "Lists the users with their rules."},
-		{name: "users", arity: 2, flags: asAdm, run: func(c *call) { c.reply([]string{defaultUser}) },
-			since: "6.0.0", complexity: "O(1)", summary: "Lists the names of the users."},
-		{name: "getuser", arity: 3, flags: asAdm, run: cmdACLGetUser, since: "6.0.0", complexity: "O(1)",
+		{name: "users", arity: 2, flags: asAdm, run: listUsers(func(u *acl.User) string { return u.Name }),
+			since: "6.0.0", complexity: users, summary: "Lists the names of the users."},
+		{name: "getuser", arity: 3, flags: asAdm, run: cmdACLGetUser, since: "6.0.0", complexity: "O(N) with N rules.",
 			summary: "Describes a user.", syntax: "username"},
 		{name: "dryrun", arity: -4, flags: asAdm, run: cmdACLDryRun,
 			since: "7.0.0", complexity: "O(1)", syntax: "username command [arg...]",
@@ -37,21 +38,23 @@ func aclRows() []row {
 		{name: "genpass", arity: -2, flags: ask, run: upTo(3, cmdACLGenPass), since: "6.0.0", complexity: "O(1)",
 			summary: "Returns a random password of hexadecimal digits.", syntax: "[bits:integer]"},
 		{name: "log", arity: -2, flags: asAdm, run: upTo(3, cmdACLLog),
-			since: "6.0.0", complexity: "O(1)", syntax: "[operation(count:integer|RESET)]",
-			summary: "Returns an empty list, because no command is ever denied."},
-		refused("setuser", -3, "6.0.0", "username [rule...]"),
-		refused("deluser", -3, "6.0.0", "username..."),
-		refused("load", 2, "6.0.0", ""),
-		refused("save", 2, "6.0.0", ""),
+			since: "6.0.0", complexity: "O(N) with N entries.", syntax: "[operation(count:integer|RESET)]",
+			summary: "Lists the last commands and logins that this node has denied, or empties the list."},
+		{name: "setuser", arity: -3, flags: changes, run: cmdACLSetUser, since: "6.0.0", complexity: "O(N) with N rules.",
+			summary: "Creates a user or changes its rules, in a cluster on all members.", syntax: "username [rule...]"},
+		{name: "deluser", arity: -3, flags: changes, run: cmdACLDelUser, since: "6.0.0", complexity: "O(N) with N clients.",
+			summary: "Deletes users and closes their connections, in a cluster on all members.", syntax: "username..."},
+		{name: "load", arity: 2, flags: changes, run: cmdACLLoad, since: "6.0.0", complexity: users,
+			summary: "Replaces all users with those of the ACL file, in a cluster on all members."},
+		{name: "save", arity: 2, flags: changes, run: cmdACLSave, since: "6.0.0", complexity: users,
+			summary: "Writes all users to the ACL file."},
 		helpRow("6.0.0", ""),
 	}
 	return []row{{name: "acl", arity: -2, sub: subs, since: "6.0.0",
-		complexity: "Depends on the subcommand.", summary: "Returns information about the only user."}}
+		complexity: "Depends on the subcommand.", summary: "Manages users and their rights."}}
 }
 
-func cmdACLRefused(c *call) {
-	c.fail("ERR rldb has one user, 'default', whose password is requirepass: users cannot be changed")
-}
+func cmdACLWhoAmI(c *call) { c.w.BulkString(c.cl.account.Load().Name) }
 
 // cmdACLCat lists the categories, or the commands in a category.
 func cmdACLCat(c *call) {
@@ -67,51 +70,68 @@ func cmdACLCat(c *call) {
 	c.reply(c.srv.table.names(func(r *row) bool { return r.inCategory(category) }))
 }
 
-// passwordHash returns the hash of the password, as Redis shows it, or "".
-func (c *call) passwordHash() string {
-	pass := c.srv.Settings().RequirePass
-	if pass == "" {
-		return ""
+// listUsers returns a handler that replies a text for each user.
+func listUsers(text func(*acl.User) string) handler {
+	return func(c *call) {
+		all := c.srv.users.All()
+		c.w.Array(len(all))
+		for _, u := range all {
+			c.w.BulkString(text(u))
+		}
 	}
-	sum := sha256.Sum256([]byte(pass))
-	return hex.EncodeToString(sum[:])
 }
 
-func cmdACLList(c *call) {
-	how := "nopass"
-	if hash := c.passwordHash(); hash != "" {
-		how = "#" + hash
+// userArg returns the user whose name is argument i, or nil.
+func (c *call) userArg(i int) *acl.User {
+	if a := c.srv.users.Get(string(c.args[i])); a != nil {
+		return a.User()
 	}
-	c.reply([]string{"user default on " + how + " ~* &* +@all"})
+	return nil
 }
 
 func cmdACLGetUser(c *call) {
-	if string(c.args[2]) != defaultUser {
+	u := c.userArg(2)
+	if u == nil {
 		c.w.Null()
 		return
 	}
-	flags, passwords := setOf{"on", "nopass"}, []string{}
-	if hash := c.passwordHash(); hash != "" {
-		flags, passwords = flags[:1], append(passwords, hash)
+	var flags setOf
+	for _, f := range u.Flags() {
+		flags = append(flags, f)
 	}
-	c.reply(mapOf{"flags", flags, "passwords", passwords, "commands", "+@all", "keys", "~*", "channels", "&*",
-		"selectors", arrayOf{}})
+	rights := func(s *acl.Selector) mapOf {
+		return mapOf{"commands", s.Commands(), "keys", s.Keys(), "channels", s.Channels()}
+	}
+	var selectors arrayOf
+	for i := 1; i < len(u.Selectors); i++ {
+		selectors = append(selectors, rights(&u.Selectors[i]))
+	}
+	c.reply(slices.Concat(mapOf{"flags", flags, "passwords", u.Hashes}, rights(&u.Selectors[0]), mapOf{"selectors", selectors}))
 }
 
 func cmdACLDryRun(c *call) {
-	if string(c.args[2]) != defaultUser {
+	u, words := c.userArg(2), c.args[3:]
+	switch r, known := c.srv.table.lookup(words); {
+	case u == nil:
 		c.fail("ERR User '" + excerpt(c.args[2], 128) + "' not found")
-		return
-	}
-	words := c.args[3:]
-	r, known := c.srv.table.lookup(words)
-	switch {
 	case r == nil || !known:
 		c.fail("ERR Command '" + excerpt(words[0], 128) + "' not found")
 	case !r.arityOK(len(words)):
 		c.fail("ERR wrong number of arguments for '" + r.full + "' command")
 	default:
+		c.replyDenial(denialOf(u, r, words))
+	}
+}
+
+func (c *call) replyDenial(d denial) {
+	const start = "This user has no permissions to "
+	switch d.reason {
+	case acl.Allowed:
 		c.w.OK()
+	case acl.DeniedCommand:
+		c.w.BulkString(start + "run the '" + d.object + "' command")
+	default:
+		c.w.BulkString(start + "access the '" + d.object + "' " + d.reason.String())
 	}
 }
 
@@ -133,14 +153,91 @@ func cmdACLGenPass(c *call) {
 }
 
 func cmdACLLog(c *call) {
-	if len(c.args) == 3 && c.is(2, "RESET") {
+	count := int64(10)
+	switch {
+	case len(c.args) == 2:
+	case c.is(2, "RESET"):
+		c.srv.users.log.Reset()
 		c.w.OK()
 		return
+	default:
+		count = min(max(c.intArg(2), 0), math.MaxInt32)
 	}
-	if len(c.args) == 3 {
-		c.intArg(2)
+	if c.failed {
+		return
 	}
-	if !c.failed {
-		c.w.Array(0)
+	var all arrayOf
+	for _, d := range c.srv.users.log.Last(int(count)) {
+		all = append(all, mapOf{"count", d.Count, "reason", d.Reason.String(), "context", d.Context, "object", d.Object,
+			"username", d.User, "age-seconds", time.Since(d.At).Round(time.Millisecond).Seconds(), "client-info", d.Client})
+	}
+	c.reply(all)
+}
+
+// stringArgs returns copies of the arguments from i on.
+func (c *call) stringArgs(i int) (all []string) {
+	for _, arg := range c.args[i:] {
+		all = append(all, string(arg))
+	}
+	return all
+}
+
+// changeUsers runs a change of users, which returns its reply.
+func (c *call) changeUsers(small bool, change func() (reply any, _ acl.Changes, _ error)) {
+	srv, cl := c.srv, c.cl
+	c.runJob(small && srv.cluster == nil, func(w *resp.Writer, _ bool) error {
+		reply, changes, err := change()
+		if err == nil {
+			err = srv.usersChanged(changes, cl)
+		}
+		if err == nil {
+			writeReply(w, reply)
+		}
+		return err
+	})
+}
+
+func cmdACLSetUser(c *call) {
+	users, words, allChannels := c.srv.users.Users, c.stringArgs(2), c.srv.Settings().AllChannels
+	c.changeUsers(wordBytes(c.args) <= keepArgs, func() (any, acl.Changes, error) {
+		changes, err := users.Set(words[0], words[1:], allChannels)
+		return simple("OK"), changes, err
+	})
+}
+
+func cmdACLDelUser(c *call) {
+	users, names := c.srv.users.Users, c.stringArgs(2)
+	c.changeUsers(true, func() (any, acl.Changes, error) { return users.Delete(names) })
+}
+
+// hasACLFile fails unless there is an ACL file.
+func (c *call) hasACLFile() bool {
+	if c.srv.users.file == nil {
+		c.fail("ERR This Redis instance is not configured to use an ACL file. Start it with the setting aclfile.")
+	}
+	return !c.failed
+}
+
+func cmdACLLoad(c *call) {
+	if srv := c.srv; c.hasACLFile() {
+		c.changeUsers(false, func() (any, acl.Changes, error) {
+			changes, err := srv.loadUsers(true)
+			if err != nil {
+				err = errors.New(err.Error() + ". No user has changed")
+			}
+			return simple("OK"), changes, err
+		})
+	}
+}
+
+func cmdACLSave(c *call) {
+	if x := &c.srv.users; c.hasACLFile() {
+		c.runJob(false, func(w *resp.Writer, _ bool) error {
+			if err := x.save(x.file, func() []byte { return acl.FormatFile(x.All()) }); err != nil {
+				return fmt.Errorf("the ACL file cannot be written: %w", err)
+			}
+			w.OK()
+			return nil
+		})
 	}
 }

@@ -122,7 +122,7 @@ func TestShutdown(t *testing.T) {
 }
 
 func TestACL(t *testing.T) {
-	const refused = "-ERR rldb has one user, 'default', whose password is requirepass: users cannot be changed\r\n"
+	const noFile = "-ERR This Redis instance is not configured to use an ACL file. Start it with the setting aclfile.\r\n"
 	runAdminCases(t, []adminCase{
 		{"acl whoami", "$7\r\ndefault\r\n", ""},
 		{"acl users", "*1\r\n$7\r\ndefault\r\n", ""},
@@ -150,7 +150,7 @@ func TestACL(t *testing.T) {
 		{"acl log reset", "+OK\r\n", ""},
 		{"acl log abc", "-ERR value is not an integer or out of range\r\n", ""},
 		{"acl log a b", "-ERR unknown subcommand or wrong number of arguments for 'log'. Try ACL HELP.\r\n", ""},
-		{"acl setuser x on", refused, ""}, {"acl deluser x", refused, ""}, {"acl load", refused, ""}, {"acl save", refused, ""},
+		{"acl setuser x on", "+OK\r\n", ""}, {"acl deluser x", ":1\r\n", ""}, {"acl load", noFile, ""}, {"acl save", noFile, ""},
 		{"acl foo", "-ERR unknown subcommand 'foo'. Try ACL HELP.\r\n", ""},
 	})
 	c := startAdminNode(t).dial(2)

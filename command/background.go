@@ -63,6 +63,7 @@ func (b *background) next() func() {
 func (s *Server) Wait() {
 	s.background.ended.Store(true)
 	s.changes.halt()
+	s.evictor.close()
 	s.starting.end()
 	s.seeking.end()
 	s.background.wg.Wait()

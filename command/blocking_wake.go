@@ -179,6 +179,9 @@ func (k *waker) prepare() {
 			k.key = i
 		}
 	}
+	if c.own(c.touches(c.row)); c.tracks {
+		c.track(c.row, c.keys)
+	}
 }
 
 // Decide implements replica.Step. The client may have gone, or its time may be up, at any moment. So

@@ -38,6 +38,7 @@ type call struct {
 	inExec bool         // part of an EXEC, so it must not promise a reply
 	exec   *exec        // the EXEC that it is part of
 	script bool         // called by a script
+	tracks bool         // the keys that it reads are remembered: see tracking
 	events *events      // nil if none are published
 
 	// pending says that the command continues in later turns of the session. Whoever sets it must

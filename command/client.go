@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rldb/rldb/acl"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/resp"
@@ -24,6 +25,7 @@ type client struct {
 	watched  map[watchedKey]uint64 // the watched keys and their versions; changed only with mu held
 	watchMem int64
 	monitor  bool
+	caching  bool // CLIENT CACHING has come before the command
 	// The client's subscriptions, with numbers in the order of their creation. The hub stores the
 	// other direction.
 	topics    [topicKinds]map[string]uint64
@@ -39,8 +41,10 @@ type client struct {
 
 	left bool // the client has gone; the lock of waits guards this field
 
-	selected atomic.Uint32       // the database
-	last     atomic.Pointer[row] // the last command; nil if it is unknown
+	account  atomic.Pointer[acl.Account] // before a login, that of the default user
+	tracker  atomic.Pointer[tracker]     // nil unless it tracks keys; it changes only with the lock of tracking held
+	selected atomic.Uint32               // the database
+	last     atomic.Pointer[row]         // the last command; nil if it is unknown
 	subs     [topicKinds]atomic.Int32
 	queueN   atomic.Int32 // len(queue), or -1 outside MULTI
 	queueMem atomic.Int64 // bytes in queue
@@ -63,6 +67,7 @@ const (
 	markMonitor clientMark = 1 << iota
 	markNoEvict
 	markNoTouch
+	markRedirectBroken
 )
 
 func newClient(s *resp.Session) *client {
@@ -78,8 +83,9 @@ func clientOf(s *resp.Session) *client {
 	return cl
 }
 
-// login sets whether the client is authenticated.
-func (cl *client) login(ok bool) {
+// login sets the client's user, and whether it is authenticated.
+func (cl *client) login(a *acl.Account, ok bool) {
+	cl.account.Store(a)
 	cl.authed = ok
 	cl.s.SetTrusted(ok)
 }

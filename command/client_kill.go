@@ -3,6 +3,8 @@ package command
 import (
 	"math"
 	"time"
+
+	"github.com/rldb/rldb/acl"
 )
 
 // killFilter selects the clients that CLIENT KILL closes. A client must match all fields that are
@@ -13,6 +15,7 @@ type killFilter struct {
 	kind        clientType
 	addr, laddr string
 	maxAge      time.Duration
+	account     *acl.Account
 	spare       *client // never matches: the calling client, unless SKIPME is no
 }
 
@@ -20,6 +23,7 @@ func (f *killFilter) matches(cl *client, now time.Time) bool {
 	switch {
 	case cl == f.spare,
 		f.id != 0 && cl.s.ID() != f.id,
+		f.account != nil && cl.account.Load() != f.account,
 		f.ofType && cl.kind() != f.kind,
 		f.addr != "" && cl.s.Remote() != f.addr,
 		f.laddr != "" && cl.s.Local() != f.laddr,
@@ -60,7 +64,7 @@ func (c *call) killFilter() (f killFilter) {
 		"ADDR", func(i int) { f.addr = addressArg(c.args[i]) },
 		"LADDR", func(i int) { f.laddr = addressArg(c.args[i]) },
 		"USER", func(i int) {
-			if string(c.args[i]) != defaultUser {
+			if f.account = c.srv.users.Get(string(c.args[i])); f.account == nil {
 				c.fail("ERR No such user '" + clean(c.args[i]) + "'")
 			}
 		},
@@ -92,9 +96,14 @@ func (c *call) kill(f killFilter) int {
 			c.s.CloseSoon()
 			continue
 		}
-		c.srv.clients.remove(cl)
-		c.srv.wakeAt(c.srv.waits.leave(cl), nil)
-		cl.s.Kill()
+		c.srv.kill(cl)
 	}
 	return n
+}
+
+// kill closes a client. It is no longer listed, and gets no elements that it waits for.
+func (s *Server) kill(cl *client) {
+	s.clients.remove(cl)
+	s.wakeAt(s.waits.leave(cl), nil)
+	cl.s.Kill()
 }

@@ -78,8 +78,8 @@ func (s *Server) describeClient(to []byte, cl *client) []byte {
 		cl.subs[patternTopic].Load(), cl.subs[shardTopic].Load(), cl.queueN.Load(), cl.watchN.Load())
 	to = fmt.Appendf(to, " qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=%d rbs=0 rbp=0 obl=0 oll=%d omem=%d tot-mem=%d"+
 		" events=%s", in, cl.queueMem.Load(), pending, out, in+out+x.Held(), events)
-	return fmt.Appendf(to, " cmd=%s user=%s redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
-		name, defaultUser, cl.proto.Load(), cl.libName, cl.libVer)
+	return fmt.Appendf(to, " cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s\n",
+		name, cl.account.Load().Name, cl.redirection(), cl.proto.Load(), cl.libName, cl.libVer)
 }
 
 func seconds(d time.Duration) int64 { return max(0, int64(d/time.Second)) }
@@ -96,6 +96,10 @@ func (s *Server) letters(cl *client) string {
 	add('P', cl.kind() == typePubSub)
 	add('x', cl.queueN.Load() >= 0)
 	add('b', s.pause.holding(cl.s) || s.waits.holding(cl.s.ID()))
+	t := cl.tracker.Load()
+	add('t', t != nil)
+	add('R', cl.marked(markRedirectBroken))
+	add('B', t != nil && t.broadcast)
 	add('U', cl.s.Unix())
 	add('e', cl.marked(markNoEvict))
 	add('T', cl.marked(markNoTouch))

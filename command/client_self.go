@@ -73,28 +73,6 @@ func cmdClientNoEvict(c *call) {
 	}
 }
 
-// Tracking is not supported. Accepting it anyway would make clients return stale values from their
-// caches.
-
-func cmdClientTracking(c *call) {
-	if c.onArg() {
-		c.fail("ERR CLIENT TRACKING is not supported: rldb does not tell clients which keys have changed")
-	}
-	if len(c.args) > 3 {
-		c.fail(errSyntax)
-	}
-	c.ok()
-}
-
-func cmdClientCaching(c *call) {
-	c.fail("ERR CLIENT CACHING can be called only when the client is in tracking mode with " +
-		"OPTIN or OPTOUT mode enabled")
-}
-
-func cmdClientTrackingInfo(c *call) {
-	c.reply(mapOf{"flags", setOf{"off"}, "redirect", -1, "prefixes", arrayOf{}})
-}
-
 func cmdClientUnblock(c *call) {
 	reason := 0
 	if len(c.args) == 4 {

@@ -10,10 +10,9 @@ import (
 func TestClientSelf(t *testing.T) {
 	n := startNode(t)
 	const (
-		badName  = "-ERR Client names cannot contain spaces, newlines or special characters.\r\n"
-		caching  = "-ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled\r\n"
-		tracking = "-ERR CLIENT TRACKING is not supported: rldb does not tell clients which keys have changed\r\n"
-		syntax   = "-ERR syntax error\r\n"
+		badName = "-ERR Client names cannot contain spaces, newlines or special characters.\r\n"
+		caching = "-ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled\r\n"
+		syntax  = "-ERR syntax error\r\n"
 	)
 	for proto, p := range map[int]*peer{2: n.dial(), 3: n.dial3()} {
 		null, info := "$-1\r\n", "*6\r\n$5\r\nflags\r\n*1\r\n$3\r\noff\r\n$8\r\nredirect\r\n:-1\r\n$8\r\nprefixes\r\n*0\r\n"
@@ -45,7 +44,7 @@ func TestClientSelf(t *testing.T) {
 			{`CLIENT SETINFO LIB-VER ""`, "+OK\r\n"},
 			{"CLIENT GETREDIR", ":-1\r\n"},
 			{"CLIENT TRACKINGINFO", info},
-			{"CLIENT TRACKING ON OPTIN", tracking},
+			{"CLIENT TRACKING ON OPTIN", "+OK\r\n"},
 			{"CLIENT TRACKING off", "+OK\r\n"},
 			{"CLIENT TRACKING OFF FOO", syntax},
 			{"CLIENT TRACKING maybe", syntax},

@@ -330,7 +330,7 @@ func cmdCommandGetKeysAndFlags(c *call) {
 	if c.failed {
 		return
 	}
-	parts := r.accessParts()
+	parts := r.accesses
 	c.w.Array(len(keys))
 	for i, key := range keys {
 		c.reply(arrayOf{key, simples(accessOf(r, c.args[2:], parts[min(i, len(parts)-1)]))})
@@ -350,5 +350,8 @@ func accessOf(r *row, words [][]byte, access []string) []string {
 	case r.name == "bitfield" && !has(2, "SET", "INCRBY"):
 		return []string{"RO", "access"}
 	}
-	return slices.DeleteFunc(slices.Clone(access), func(f string) bool { return f == "variable_flags" })
+	if i := slices.Index(access, "variable_flags"); i >= 0 {
+		return slices.Concat(access[:i], access[i+1:])
+	}
+	return access
 }

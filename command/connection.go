@@ -1,10 +1,10 @@
 package command
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
+	"cmp"
 	"slices"
 
+	"github.com/rldb/rldb/acl"
 	"github.com/rldb/rldb/replication/coordinator"
 )
 
@@ -58,7 +58,8 @@ func cmdReset(c *call) {
 	cl.quorum = coordinator.Quorum{}
 	cl.selected.Store(0)
 	cl.mark(markNoTouch, false)
-	cl.login(c.srv.Settings().RequirePass == "")
+	c.stopTracking()
+	cl.login(c.srv.users.Default, c.srv.users.Open())
 	c.w.Status("RESET")
 }
 
@@ -106,10 +107,6 @@ func (c *call) nameClient(i int) {
 	}
 }
 
-// defaultUser is the only user. Its password is requirepass. Without requirepass every client is
-// this user, whatever password it sends.
-const defaultUser = "default"
-
 const (
 	errWrongPass  = "WRONGPASS invalid username-password pair or user is disabled."
 	errNoPassword = "ERR AUTH <password> called without any password configured for the default user. " +
@@ -120,10 +117,10 @@ const (
 )
 
 func cmdAuth(c *call) {
-	name, password := []byte(defaultUser), c.args[len(c.args)-1]
+	name, password := []byte(acl.Default), c.args[len(c.args)-1]
 	switch len(c.args) {
 	case 2:
-		if c.srv.Settings().RequirePass == "" {
+		if c.srv.users.Default.User().NoPass {
 			c.fail(errNoPassword)
 			return
 		}
@@ -139,19 +136,17 @@ func cmdAuth(c *call) {
 
 // authenticate logs the client in. If it fails, it changes nothing.
 func (c *call) authenticate(name, password []byte) {
-	want := c.srv.Settings().RequirePass
-	if string(name) != defaultUser || want != "" && !samePassword(want, password) {
+	u := new(acl.User) // a name that does not exist takes as long as a wrong password
+	a := c.srv.users.Get(string(name))
+	if a != nil {
+		u = cmp.Or(a.User(), u)
+	}
+	if !u.Accepts(password) {
+		c.logDenial(acl.Denial{Reason: acl.DeniedLogin, Context: c.logContext(), Object: string(c.args[0]), User: string(name)})
 		c.fail(errWrongPass)
 		return
 	}
-	c.cl.login(true)
-}
-
-// samePassword takes the same time for all passwords, whatever they contain and however long they
-// are.
-func samePassword(want string, got []byte) bool {
-	a, b := sha256.Sum256([]byte(want)), sha256.Sum256(got)
-	return subtle.ConstantTimeCompare(a[:], b[:]) == 1
+	c.cl.login(a, true)
 }
 
 // cmdHello processes its options in order. Like Redis 7.0, it keeps the effects of the first
@@ -177,7 +172,7 @@ func cmdHello(c *call) {
 			c.fail("ERR Syntax error in HELLO option '" + clean(c.args[i]) + "'")
 		}
 	}
-	if !c.cl.authed && c.srv.Settings().RequirePass != "" {
+	if !c.cl.authed && !c.srv.users.Open() {
 		c.fail(errHelloAuth)
 	}
 	if c.failed {
@@ -209,7 +204,7 @@ func (c *call) withoutSecrets() [][]byte {
 	case "auth":
 		return hide(func(i int) bool { return i > 0 })
 	case "config|set":
-		return hide(func(i int) bool { return i > 2 && i%2 == 1 && c.is(i-1, "REQUIREPASS") })
+		return hide(func(i int) bool { return i > 2 && i%2 == 1 && (c.is(i-1, "REQUIREPASS") || c.is(i-1, "MASTERAUTH")) })
 	case "acl|setuser":
 		return hide(func(i int) bool { return i > 2 })
 	case "hello":

@@ -185,6 +185,7 @@ func cmdSwapDB(c *call) {
 		if err != nil {
 			return err
 		}
+		srv.InvalidateAll()
 		if err = store.Commit(pos); err != nil {
 			return srv.inDoubt(err)
 		}

@@ -28,6 +28,7 @@ func debugCommands() []debugCommand {
 		{"LOG", 1, 1, cmdDebugLog, "<message>", "Writes a message to the log."},
 		{"OBJECT", 1, 1, func(c *call) { c.debugObject(c.args[2]) }, "<key>", "Shows the encoding and the size of a value."},
 		{"POPULATE", 1, 3, cmdDebugPopulate, "<count> [<prefix>] [<size>]", "Creates keys with the names prefix:0, prefix:1 and so on."},
+		{"PAUSE-CRON", 1, 1, (*call).ok, "(0|1)", unused + "there is no such timer."},
 		{"PROTOCOL", 1, 1, cmdDebugProtocol, "<type>", "Replies a value of a type: " + protocolTypes() + "."},
 		{"QUICKLIST-PACKED-THRESHOLD", 1, 1, (*call).ok, "<size>", unused + "there are no quicklists."},
 		{"RELOAD", 0, 0, cmdSave, "", "Makes all data durable. rldb has no copy to load it from."},

@@ -1,6 +1,10 @@
 package command
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/rldb/rldb/eviction"
+)
 
 // genericRows returns the commands on keys with any type of value. Most topics have a file
 // generic_*.go.
@@ -18,13 +22,13 @@ func keyRows() []row {
 			run:   cmdDel,
 			since: "4.0.0", complexity: "O(N) with N keys.", syntax: "key...",
 			summary: "Deletes keys and returns how many existed, like DEL."},
-		{name: "exists", arity: -2, flags: readonly | fast | metaOnly, first: 1, last: -1, access: "RO", run: cmdExists,
+		{name: "exists", arity: -2, flags: noTouch | readonly | fast | metaOnly, first: 1, last: -1, access: "RO", run: cmdExists,
 			since: "1.0.0", complexity: "O(N) with N keys.", syntax: "key...",
 			summary: "Returns how many of the keys exist. A key that is named twice counts twice."},
 		{name: "touch", arity: -2, flags: readonly | fast | metaOnly, first: 1, last: -1, access: "RO", run: cmdExists,
 			since: "3.2.1", complexity: "O(N) with N keys.", syntax: "key...",
-			summary: "Returns how many of the keys exist. It changes nothing, because access times are not stored."},
-		{name: "type", arity: 2, flags: readonly | fast | metaOnly, access: "RO", run: cmdType,
+			summary: "Counts as an access to keys, and returns how many of them exist."},
+		{name: "type", arity: 2, flags: noTouch | readonly | fast | metaOnly, access: "RO", run: cmdType,
 			since: "1.0.0", complexity: "O(1)", syntax: "key",
 			summary: "Returns the type of a key's value, or none if the key does not exist."},
 		{name: "rename", arity: 3, flags: write, first: 1, last: 2, access: "RW access delete;OW update",
@@ -91,6 +95,7 @@ func (c *call) copyValue(v []byte) {
 func (c *call) rename() {
 	v, _ := c.txn.Get(c.keys[0])
 	c.copyValue(v)
+	c.txn.SetUse(c.keys[1], c.srv.Settings().Eviction.Touch(c.txn.UseOf(c.keys[0]), c.now))
 	c.del(0)
 	c.notify('g', "rename_from", 0)
 	c.notify('g', "rename_to", 1)
@@ -141,11 +146,11 @@ func cmdCopy(c *call) {
 
 // objectRow returns the row of OBJECT, which shows how Redis would store a value. For a string, the
 // answer depends only on its bytes. Redis also stores whether a string was changed in place (it then
-// remains "raw", however short it is), when a value was last used, and who shares it. This server
+// remains "raw", however short it is), and who shares it. This server
 // does not store these.
 func objectRow() row {
 	sub := func(name, since string, run handler, f flag, summary string) row {
-		return row{name: name, arity: 3, flags: readonly | f, first: 2, access: "RO", run: run, since: since,
+		return row{name: name, arity: 3, flags: readonly | noTouch | f, first: 2, access: "RO", run: run, since: since,
 			complexity: "O(1)", syntax: "key", summary: summary}
 	}
 	return row{name: "object", arity: -2, since: "2.2.3",
@@ -153,16 +158,16 @@ func objectRow() row {
 		sub: []row{
 			sub("encoding", "2.2.3", cmdObjectEncoding, 0,
 				"Returns the encoding that Redis would use for the value, such as int or listpack."),
-			sub("freq", "4.0.0", cmdObjectFreq, metaOnly, "Always fails, because access frequencies are not counted."),
-			sub("idletime", "2.2.3", constant(0), metaOnly,
-				"Returns 0 for every key, because access times are not stored."),
-			sub("refcount", "2.2.3", constant(1), metaOnly, "Returns 1 for every key, because values are not shared."),
+			sub("freq", "4.0.0", cmdObjectFreq, metaOnly, "Returns the logarithmic counter of accesses to a key, with an LFU policy."),
+			sub("idletime", "2.2.3", cmdObjectIdleTime, metaOnly,
+				"Returns the seconds since the last access to a key, without an LFU policy."),
+			sub("refcount", "2.2.3", cmdObjectRefCount, metaOnly, "Returns 1 for every key, because values are not shared."),
 			helpRow("6.2.0", ""),
 		}}
 }
 
-const errNoLFU = "ERR An LFU maxmemory policy is not selected, access frequency not tracked. " +
-	"Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
+const switchingPolicies = " Please note that when switching between policies at runtime LRU and LFU data will take " +
+	"some time to adjust."
 
 func cmdObjectEncoding(c *call) {
 	if v, ok := c.txn.Get(c.keys[0]); ok {
@@ -173,20 +178,33 @@ func cmdObjectEncoding(c *call) {
 }
 
 func cmdObjectFreq(c *call) {
+	switch p := &c.srv.Settings().Eviction; {
+	case !c.exists(0):
+		c.w.Null()
+	case p.Order != eviction.LeastFrequent:
+		c.fail("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + switchingPolicies)
+	default:
+		c.w.Int(int64(p.Count(c.txn.UseOf(c.keys[0]), c.now)))
+	}
+}
+
+func cmdObjectIdleTime(c *call) {
+	switch {
+	case !c.exists(0):
+		c.w.Null()
+	case c.srv.Settings().Eviction.Order == eviction.LeastFrequent:
+		c.fail("ERR An LFU maxmemory policy is selected, idle time not tracked." + switchingPolicies)
+	case !c.srv.store.KeepsUse():
+		c.w.Int(0)
+	default:
+		c.w.Int(eviction.Idle(c.txn.UseOf(c.keys[0]), c.now))
+	}
+}
+
+func cmdObjectRefCount(c *call) {
 	if c.exists(0) {
-		c.fail(errNoLFU)
+		c.w.Int(1)
 		return
 	}
 	c.w.Null()
-}
-
-// constant returns a handler that replies n if the key exists, and null otherwise.
-func constant(n int64) handler {
-	return func(c *call) {
-		if c.exists(0) {
-			c.w.Int(n)
-			return
-		}
-		c.w.Null()
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc64"
 
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -72,7 +73,7 @@ func parseDump(b []byte) (kind record.Type, v []byte, wrong string) {
 }
 
 func cmdRestore(c *call) {
-	replace, absolute := c.restoreOptions()
+	replace, absolute, use := c.restoreOptions()
 	if !replace && c.exists(0) {
 		c.fail("BUSYKEY Target key name already exists.")
 	}
@@ -98,7 +99,7 @@ func cmdRestore(c *call) {
 	}
 	existed := c.exists(0)
 	c.txn.SetAs(kind, c.keys[0], c.spread(kind, v), at) // or deletes the key if the time has passed
-	if c.exists(0) {
+	if c.txn.SetUse(c.keys[0], use); c.exists(0) {
 		c.notify('n', "new", 0)
 		c.notify('g', "restore", 0)
 		c.added(0)
@@ -108,15 +109,20 @@ func cmdRestore(c *call) {
 	c.w.OK()
 }
 
-// restoreOptions parses the options of RESTORE. It ignores the values of IDLETIME and FREQ.
-func (c *call) restoreOptions() (replace, absolute bool) {
-	idle, freq := false, false
+// restoreOptions parses the options of RESTORE. As in Redis, FREQ counts only with an LFU policy, and IDLETIME only
+// without one.
+func (c *call) restoreOptions() (replace, absolute bool, use eviction.Use) {
+	p := &c.srv.Settings().Eviction
+	idle, freq, counts := false, false, p.Order == eviction.LeastFrequent
+	use = p.Fresh(c.now)
 	c.options(4, "REPLACE", &replace, "ABSTTL", &absolute, "IDLETIME", func(i int) {
 		if idle = true; freq {
 			c.fail(errSyntax)
 		}
-		if c.intArg(i) < 0 {
+		if n := c.intArg(i); n < 0 {
 			c.fail("ERR Invalid IDLETIME value, must be >= 0")
+		} else if !counts {
+			use = eviction.UsedAt(c.now - 1000*min(n, eviction.LongestIdle))
 		}
 	}, "FREQ", func(i int) {
 		if freq = true; idle {
@@ -124,7 +130,9 @@ func (c *call) restoreOptions() (replace, absolute bool) {
 		}
 		if n := c.intArg(i); n < 0 || n > 255 {
 			c.fail("ERR Invalid FREQ value, must be >= 0 and <= 255")
+		} else if counts {
+			use = eviction.Counted(uint8(n), c.now)
 		}
 	})
-	return replace, absolute
+	return replace, absolute, use
 }

@@ -65,6 +65,7 @@ func cmdFlush(c *call) {
 		c.runJob(false, func(w *resp.Writer, _ bool) error {
 			n, err := copies.Clear(slots)
 			store.Changed(n)
+			srv.InvalidateAll()
 			if err != nil {
 				return err
 			}
@@ -89,6 +90,9 @@ func cmdFlush(c *call) {
 	c.runJob(!c.srv.large(), func(w *resp.Writer, wait bool) error {
 		pos, err := store.Clear(slots, wait)
 		upTo = max(upTo, pos) // also counts what the first attempt did before it had to wait
+		if !errors.Is(err, replica.ErrWait) {
+			srv.InvalidateAll()
+		}
 		switch {
 		case err != nil && !errors.Is(err, replica.ErrWait) && upTo != 0:
 			return srv.inDoubt(err) // some keys are deleted

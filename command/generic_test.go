@@ -97,7 +97,7 @@ func TestObject(t *testing.T) {
 		{"OBJECT ENCODING empty", `"embstr"`},
 		{"OBJECT REFCOUNT long", ":1"},
 		{"OBJECT IDLETIME long", ":0"},
-		{"OBJECT FREQ long", "-" + errNoLFU},
+		{"OBJECT FREQ long", "-ERR An LFU maxmemory policy is not selected, access frequency not tracked." + switchingPolicies},
 		{"OBJECT ENCODING missing", "nil"},
 		{"OBJECT REFCOUNT missing", "nil"},
 		{"OBJECT IDLETIME missing", "nil"},
@@ -178,8 +178,8 @@ func TestObjectHelp(t *testing.T) {
 	got := c.do("OBJECT", "HELP")
 	want := "[+OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are: " +
 		"+ENCODING <key> +    Returns the encoding that Redis would use for the value, such as int or listpack. " +
-		"+FREQ <key> +    Always fails, because access frequencies are not counted. " +
-		"+IDLETIME <key> +    Returns 0 for every key, because access times are not stored. " +
+		"+FREQ <key> +    Returns the logarithmic counter of accesses to a key, with an LFU policy. " +
+		"+IDLETIME <key> +    Returns the seconds since the last access to a key, without an LFU policy. " +
 		"+REFCOUNT <key> +    Returns 1 for every key, because values are not shared. +HELP +    Prints this list.]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

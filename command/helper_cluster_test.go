@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/ring"
 )
@@ -92,6 +93,10 @@ func (f *fakeCluster) Agreed() bool {
 	defer f.mu.Unlock()
 	return !f.disagree
 }
+
+func (*fakeCluster) ShareUsers([]byte) error { return nil }
+
+func (*fakeCluster) Scores(eviction.Order, [][]byte) []uint64 { return nil }
 
 func (f *fakeCluster) Tell(x Follower) {
 	f.mu.Lock()

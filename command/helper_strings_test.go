@@ -73,11 +73,12 @@ func (m *stringsMap) Close() error                           { return nil }
 
 // stringsNode runs commands without a network. Its clock does not move.
 type stringsNode struct {
-	srv *Server
-	wk  *worker
-	cl  *client
-	now time.Time
-	w   *resp.Writer
+	session resp.Session
+	srv     *Server
+	wk      *worker
+	cl      *client
+	now     time.Time
+	w       *resp.Writer
 }
 
 const stringsNow = 1_700_000_000_000 // Unix ms
@@ -116,7 +117,7 @@ func (n *stringsNode) do(words ...string) string {
 func (n *stringsNode) run(args [][]byte) []byte {
 	n.w.Truncate(0)
 	c := &n.wk.call
-	*c = call{w: n.w, args: args, cl: n.cl, wk: n.wk, srv: n.srv, wall: n.now, keys: c.keys[:0], pos: c.pos[:0]}
+	*c = call{s: &n.session, w: n.w, args: args, cl: n.cl, wk: n.wk, srv: n.srv, wall: n.now, keys: c.keys[:0], pos: c.pos[:0]}
 	r, known := n.srv.table.lookup(args)
 	if r == nil || !known || !r.arityOK(len(args)) {
 		n.wk.malformed(c, r, known)

@@ -80,7 +80,9 @@ func (w *infoWriter) clients() {
 	w.Field("client_recent_max_input_buffer", in)
 	w.Field("client_recent_max_output_buffer", out)
 	w.Field("blocked_clients", s.waits.count()+s.pause.suspended())
-	w.lines("tracking_clients:0 clients_in_timeout_table:0")
+	tracking, _, _, _ := s.tracking.counts()
+	w.Both("tracking_clients", tracking, "rldb_tracking_clients", "Clients that are told when keys change.")
+	w.lines("clients_in_timeout_table:0")
 }
 
 // scripts writes the numbers of scripts and the memory of their texts. The memory of the interpreters is
@@ -127,7 +129,8 @@ func (w *infoWriter) memory() {
 	w.Field("maxmemory_policy", s.setting("maxmemory-policy", "noeviction"))
 	w.Field("mem_fragmentation_ratio", fmt.Sprintf("%.2f", float64(m.rss)/float64(max(m.used, 1))))
 	w.Field("mem_fragmentation_bytes", m.rss-m.used)
-	w.lines("mem_not_counted_for_evict:0 mem_replication_backlog:0 mem_total_replication_buffers:0 " +
+	w.Field("mem_not_counted_for_evict", s.notCounted())
+	w.lines("mem_replication_backlog:0 mem_total_replication_buffers:0 " +
 		"mem_clients_slaves:0")
 	w.Both("mem_clients_normal", m.clients, "rldb_client_memory_bytes", "Memory of clients' buffers.")
 	w.lines("mem_cluster_links:0 mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +

@@ -33,8 +33,10 @@ func (w *infoWriter) stats() {
 		"rldb_connections_rejected_total", "Connections that were refused.")
 	w.lines("sync_full:0 sync_partial_ok:0 sync_partial_err:0")
 	w.Both("expired_keys", t.expired, "rldb_expired_keys_total", "Keys removed since they had expired.")
-	w.lines("expired_stale_perc:0.00 expired_time_cap_reached_count:0 evicted_keys:0 evicted_clients:0 " +
-		"total_eviction_exceeded_time:0 current_eviction_exceeded_time:0")
+	w.lines("expired_stale_perc:0.00 expired_time_cap_reached_count:0")
+	w.Both("evicted_keys", t.evicted, "rldb_evicted_keys_total", "Keys that this node removed because of maxmemory.")
+	w.Field("evicted_clients", t.front.Evicted)
+	w.lines("total_eviction_exceeded_time:0 current_eviction_exceeded_time:0")
 	w.Both("keyspace_hits", hits, "rldb_keyspace_hits_total", "Keys that were read and there.")
 	w.Both("keyspace_misses", misses, "rldb_keyspace_misses_total", "Keys that were read and not there.")
 	w.Both("pubsub_channels", channels, "rldb_pubsub_channels", "Channels that have subscribers.")
@@ -42,8 +44,12 @@ func (w *infoWriter) stats() {
 	w.Field("pubsubshard_channels", s.hub.count(shardTopic))
 	w.lines("latest_fork_usec:0 total_forks:0 migrate_cached_sockets:0 " +
 		"slave_expires_tracked_keys:0 active_defrag_hits:0 active_defrag_misses:0 active_defrag_key_hits:0 " +
-		"active_defrag_key_misses:0 tracking_total_keys:0 tracking_total_items:0 tracking_total_prefixes:0 " +
-		"unexpected_error_replies:0")
+		"active_defrag_key_misses:0")
+	_, keys, items, prefixes := s.tracking.counts()
+	w.Both("tracking_total_keys", keys, "rldb_tracked_keys", "Keys that clients may have cached.")
+	w.Field("tracking_total_items", items)
+	w.Field("tracking_total_prefixes", prefixes)
+	w.lines("unexpected_error_replies:0")
 	w.Field("total_error_replies", failed)
 	w.lines("dump_payload_sanitizations:0 io_threaded_reads_processed:0 io_threaded_writes_processed:0")
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
 )
 
@@ -41,6 +42,9 @@ func (w *worker) join(c *call) bool {
 	if a.next >= len(a.hints) || !a.hints[a.next].joins || !a.hints[a.next-1].joins || key.Name == nil || !w.mayJoin(c) {
 		return false
 	}
+	if !c.cl.unrestricted() {
+		a.stopAtDenied(c.cl.user())
+	}
 	first, mark := a.next-1, c.w.Len()
 	c.now, c.txn, c.joined, w.joined.call = w.srv.store.Now(c.wall), w.txn, true, c
 	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && !c.w.TooLong() && w.unobserved(); {
@@ -66,7 +70,7 @@ func (w *worker) join(c *call) bool {
 
 // mayJoin reports whether the client's commands may run together.
 func (w *worker) mayJoin(c *call) bool {
-	return w.srv.coordinator == nil && c.view == nil && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
+	return w.srv.coordinator == nil && c.view == nil && !c.tracks && !c.cl.caching && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
 		!w.srv.Settings().logsSlow(joinedTime)
 }
 
@@ -82,14 +86,18 @@ func (w *worker) unobserved() bool {
 func (w *worker) joinNext(c *call) bool {
 	a, j := &w.ahead, &w.joined
 	h := &a.hints[a.next]
-	if !h.joins || h.row.has(denyoom) && w.srv.outOfMemory(0) {
+	set, n := w.srv.Settings(), 1
+	if !h.joins || set.MaxMemory > 0 && h.row.has(denyoom) && !w.srv.hasRoom() {
 		return false
 	}
-	for n := a.sameKey(); ; n = j.ran {
+	if set.Eviction.Order != eviction.LeastFrequent { // a transaction is one access
+		n = a.sameKey()
+	}
+	for ; ; n = j.ran {
 		j.hints, j.cmds, j.ran = a.hints[a.next:a.next+n], a.cmds[a.next:a.next+n], 0
 		c.from, c.keys = c.w.Len(), append(c.keys[:0], 0)
 		c.txn.ResetFor(&h.key, w.srv.store, h.mode, c.now, j)
-		if w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
+		if c.own(c.touches(h.row)); w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
 			break
 		}
 		c.w.Truncate(c.from)

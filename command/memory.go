@@ -7,22 +7,50 @@ import (
 
 	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// usedMemory returns the memory that maxmemory limits: that of the data and of the clients'
-// buffers. It reads only two counters, because it is called before every write.
-func (s *Server) usedMemory() int64 { return s.store.UsedBytes() + s.front.ClientMemory() }
+// usedMemory returns the memory that maxmemory limits: that of the data and of the clients' buffers. It is
+// called before every write.
+func (s *Server) usedMemory() int64 { return s.dataMemory() + s.front.ClientMemory() }
+
+// dataMemory leaves out the free room between the data if keys are evicted, as Redis does. Otherwise many keys
+// would have to go before the figure falls.
+func (s *Server) dataMemory() int64 {
+	if s.Settings().Eviction.Order != eviction.None {
+		return s.store.HeldBytes()
+	}
+	return s.store.UsedBytes()
+}
+
+// notCounted returns the part of usedMemory that causes no eviction: tombstones, up to maxmemory once more.
+// Eviction makes them, so it would remove all keys if they counted.
+func (s *Server) notCounted() int64 {
+	if set := s.Settings(); s.coordinator != nil && set.evicts() {
+		return min(s.tombstoneBytes(), set.MaxMemory)
+	}
+	return 0
+}
 
 // smallestKey is less than any new key needs.
 const smallestKey = 16
 
-// outOfMemory reports whether maxmemory leaves no room for another key. more is the memory that the
-// store does not know of yet.
+// excess returns the bytes that must be freed before there is room for another key. There must be a limit.
+func (s *Server) excess() int64 {
+	return s.usedMemory() - s.notCounted() + smallestKey - s.Settings().MaxMemory
+}
+
+// outOfMemory reports whether maxmemory leaves no room for another key, and eviction makes none. more is the
+// memory that the store does not know of yet. Eviction does not interrupt a transaction, so that may take
+// maxmemory once more.
 func (s *Server) outOfMemory(more int64) bool {
-	limit := s.Settings().MaxMemory
-	return limit > 0 && s.usedMemory()+max(more, smallestKey) > limit
+	set := s.Settings()
+	if set.evicts() && !s.evictor.stuck.Load() {
+		return s.excess()+more > set.MaxMemory
+	}
+	return set.MaxMemory > 0 && s.excess()+max(more-smallestKey, 0) > 0
 }
 
 // memoryStats are the numbers for INFO and MEMORY, in bytes.
@@ -44,7 +72,7 @@ type memoryStats struct {
 func (s *Server) memory() memoryStats {
 	m := memoryStats{engine: s.store.Stats(), clients: s.front.ClientMemory()}
 	m.rss, m.system = residentBytes(), systemBytes()
-	m.used = m.engine.UsedBytes + m.clients
+	m.used = s.dataMemory() + m.clients
 	m.dataset = min(m.engine.LiveBytes, m.used)
 	m.peak = s.admin.rates.seen(m.used)
 	figures := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"},
@@ -70,7 +98,7 @@ func excessOf(st engine.Stats) int64 {
 
 func memoryRows() []row {
 	subs := []row{
-		{name: "usage", arity: -3, flags: readonly, first: 2, access: "RO", run: cmdMemoryUsage,
+		{name: "usage", arity: -3, flags: readonly | noTouch, first: 2, access: "RO", run: cmdMemoryUsage,
 			since: "4.0.0", complexity: "O(1)", syntax: "key [SAMPLES=count:integer]",
 			summary: "Returns the bytes of memory that a key takes, including its value and metadata."},
 		{name: "stats", arity: 2, run: cmdMemoryStats,
@@ -150,7 +178,7 @@ func cmdMemoryStats(c *call) {
 func cmdMemoryDoctor(c *call) {
 	m, limit := c.srv.memory(), c.srv.Settings().MaxMemory
 	var text string
-	if limit > 0 && m.used > limit/10*9 {
+	if limit > 0 && m.used > limit/10*9 && !c.srv.Settings().evicts() {
 		text += fmt.Sprintf("* %s of %s (maxmemory) are used. At the limit, writes are refused.\n",
 			humanBytes(m.used), humanBytes(limit))
 	}

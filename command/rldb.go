@@ -100,6 +100,9 @@ func (x *recordCommand) finish() bool {
 
 func cmdRldbGet(c *call) {
 	x := c.begin()
+	if c.tracks {
+		c.remember(x.key)
+	}
 	c.srv.records.Get(x.key, c.cl.quorum, func(got coordinator.Got) {
 		x.done(got.Err, func(w *resp.Writer) { x.call.values(&got.Record) })
 	})

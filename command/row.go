@@ -50,6 +50,8 @@ const (
 	joins
 	// partly: the handler uses only a part of the string under its only key. It changes it with edit.
 	partly
+	// noTouch: the command does not count as an access to its keys.
+	noTouch
 	// wholeRecord: works on the whole record of its key, not on values in a transaction.
 	wholeRecord
 )
@@ -110,10 +112,11 @@ type row struct {
 	cats       string // ACL categories in addition to those that follow from the flags
 
 	// Set by newTable.
-	full   string // "config|get"
-	index  int
-	parent *row
-	table  *table // the subcommands
+	full     string // "config|get"
+	index    int
+	accesses [][]string // the words of each part of access
+	parent   *row
+	table    *table // the subcommands
 }
 
 // keysFunc appends the positions of the keys among args to pos. ok is false if args are invalid.

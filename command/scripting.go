@@ -40,7 +40,7 @@ func scriptRows() []row {
 	return []row{
 		{name: "load", arity: 3, flags: noscript | stale | anywhere, run: cmdScriptLoad, since: "2.6.0",
 			complexity: "O(N) with N bytes of the script.", summary: "Stores a script for EVALSHA.", syntax: "script"},
-		{name: "exists", arity: -3, flags: noscript | anywhere, run: cmdScriptExists, since: "2.6.0",
+		{name: "exists", arity: -3, flags: noTouch | noscript | anywhere, run: cmdScriptExists, since: "2.6.0",
 			complexity: "O(N) with N scripts.", summary: "Reports which scripts EVALSHA can run.", syntax: "sha1..."},
 		{name: "flush", arity: -2, flags: noscript | anywhere, run: cmdScriptFlush, since: "2.6.0",
 			complexity: "O(N) with N scripts.", summary: "Removes all stored scripts.", syntax: "[async(ASYNC|SYNC)]"},

@@ -13,7 +13,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 	keys, pos := c.keys[:0], c.pos[:0]
 	*c = call{w: w, args: words, s: outer.s, cl: outer.cl, wk: outer.wk, srv: outer.srv, now: outer.now,
 		wall: outer.wall, view: outer.view, txn: outer.txn, keys: keys, pos: pos, inExec: true, script: true,
-		events: outer.events, database: x.database}
+		events: outer.events, tracks: outer.tracks, database: x.database}
 	r, known := c.srv.table.lookup(words)
 	if refusal := x.refusal(r, known); refusal != "" {
 		w.Error(refusal)
@@ -49,6 +49,11 @@ func (x *interpreter) refusal(r *row, known bool) string {
 		return "ERR Wrong number of args calling Redis command from script"
 	case r.has(noscript) && !(r.full == "debug" && c.srv.debugScripts.Load()):
 		return "ERR This Redis command is not allowed from script"
+	}
+	if refusal := c.deniedInScript(r); refusal != "" {
+		return refusal
+	}
+	switch {
 	case x.only && r.any(write|mayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
 	case r.has(alone) && c.srv.coordinator != nil:
@@ -65,8 +70,18 @@ func (x *interpreter) addKeys() error {
 	c := &x.call
 	at := c.row.places(c.args, c.pos, c.database)
 	c.pos = at.pos
+	tracks := c.tracks && c.row.has(readonly)
+	if tracks && !x.tracked { // as in Redis 7.0, the declared keys count as read
+		x.tracked = true
+		for _, i := range x.outer.keys {
+			c.remember(c.txn.KeyAt(i))
+		}
+	}
 	for i := range at.pos {
 		k := at.key(c.args, i)
+		if tracks {
+			c.remember(k)
+		}
 		switch has := c.txn.Has(k); {
 		case !has && c.srv.coordinator != nil:
 			c.fail("ERR Script attempted to access a non local key in a cluster node")

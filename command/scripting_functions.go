@@ -141,6 +141,9 @@ type loader struct{ log *slog.Logger }
 // Log implements lua.Host.
 func (h loader) Log(level int, text string) { logScript(h.log, level, text) }
 
+// Allows implements lua.Host.
+func (h loader) Allows([][]byte) (allowed, known bool) { return false, true }
+
 // Call implements lua.Host.
 func (h loader) Call(int, [][]byte) ([]byte, error) {
 	return nil, errors.New("a library can only call commands in its functions")

@@ -44,6 +44,7 @@ type interpreter struct {
 	call    call  // the command that the script calls
 	replies [2]*resp.Writer
 	wrote   atomic.Bool
+	tracked bool // its declared keys are remembered
 	began   time.Time
 	name    string // of the running function, or ""
 	only    bool   // the script may only read
@@ -72,7 +73,7 @@ func (c *call) runScript(s *script, n int) {
 	x := all.interpreter()
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
 	x.wrote.Store(false)
-	x.database = c.database
+	x.database, x.tracked = c.database, false
 	x.began, x.name = c.wall, s.function
 	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.args[3 : 3+n], Args: c.args[3+n:], Host: x, Out: c.w,
 		Limit: quickTime, Late: errLeaving,

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -16,7 +17,11 @@ import (
 // passed to a Server. Sizes are in bytes.
 type Settings struct {
 	RequirePass      string
-	MaxMemory        int64         // 0: no limit
+	MaxMemory        int64 // 0: no limit
+	Eviction         eviction.Policy
+	AllChannels      bool          // acl-pubsub-default: new users may use all channels
+	DenialsKept      int           // acllog-max-len
+	TrackedKeys      int           // tracking-table-max-keys; 0: no limit
 	MaxBulk          int64         // proto-max-bulk-len
 	MaxQuery         int64         // client-query-buffer-limit: also what MULTI may queue
 	ScriptTime       time.Duration // lua-time-limit; 0: none
@@ -31,6 +36,9 @@ type Settings struct {
 	BlockEntries     int    // stream-node-max-entries
 	BlockBytes       int64  // stream-node-max-bytes
 }
+
+// evicts reports whether keys are removed at the limit of memory.
+func (s *Settings) evicts() bool { return s.MaxMemory > 0 && s.Eviction.Order != eviction.None }
 
 // Config reads and changes the configuration for CONFIG.
 type Config interface {
@@ -112,6 +120,9 @@ type Server struct {
 
 	stats    stats
 	clients  clients
+	users    users
+	tracking tracking
+	evictor  evictor
 	hub      hub
 	notices  notices
 	monitors monitors
@@ -144,6 +155,10 @@ func New(o Options) *Server {
 	s.table, rows = newTable()
 	s.stats.init(rows)
 	s.waits.stats = &s.stats
+	s.users.init(s.table.catalog(rows), o.Cluster != nil)
+	s.tracking.srv = s
+	s.evictor.init(s)
+	s.settings.Store(new(Settings))
 	s.SetSettings(o.Settings)
 	s.store.OnExpired(s.expired)
 	s.pause.onChange = s.store.KeepExpired // so that the data stays the same
@@ -153,14 +168,31 @@ func New(o Options) *Server {
 
 // Attach sets the front end that serves the clients. It must be called before the first client
 // connects.
-func (s *Server) Attach(f Front) { s.front = f }
+func (s *Server) Attach(f Front) {
+	if s.front = f; s.Settings().evicts() {
+		s.evictor.wakeUp()
+	}
+}
 
 // Settings returns the current settings.
 func (s *Server) Settings() *Settings { return s.settings.Load() }
 
-// SetSettings replaces the settings.
+// SetSettings replaces the settings. Calls must not overlap.
 func (s *Server) SetSettings(v Settings) {
-	s.settings.Store(&v)
+	old := s.settings.Swap(&v)
+	s.store.SetPolicy(v.Eviction)
+	if v.RequirePass != old.RequirePass {
+		s.followPassword(v.RequirePass)
+	}
+	if s.front == nil {
+		return // there are no clients yet
+	}
+	if v.evicts() {
+		s.evictor.wakeUp()
+	}
+	if v.TrackedKeys != old.TrackedKeys {
+		s.tracking.followLimit()
+	}
 }
 
 // NewWorker implements resp.Handler.

@@ -77,11 +77,17 @@ func (c *call) sortOptions() sorting {
 			i += 2
 		case c.is(i, "BY") && left >= 1:
 			i++
-			if by := newKeyPattern(c.args[i]); o.by == nil || !o.by.constant { // as in Redis
+			by := newKeyPattern(c.args[i])
+			if !by.constant && !c.readsAll() {
+				c.fail("ERR BY option of SORT denied due to insufficient ACL permissions.")
+			}
+			if o.by == nil || !o.by.constant { // as in Redis
 				o.by = &by
 			}
 		case c.is(i, "GET") && left >= 1:
-			i++
+			if i++; !c.readsAll() {
+				c.fail("ERR GET option of SORT denied due to insufficient ACL permissions.")
+			}
 			o.gets = append(o.gets, newKeyPattern(c.args[i]))
 		case c.is(i, "STORE") && left >= 1 && c.row.has(write):
 			i++

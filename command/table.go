@@ -63,6 +63,7 @@ func buildTable(rows []row, parent *row, n *int) *table {
 			r.first, r.step = cmp.Or(r.first, 1), cmp.Or(r.step, 1)
 			r.last = cmp.Or(r.last, r.first)
 		}
+		r.accesses = r.accessParts()
 		*n++
 		if t.byName[r.name] != nil || len(r.name) > maxName || r.run == nil && r.sub == nil {
 			panic(fmt.Sprintf("command table: row %q is a duplicate, has too long a name, or has no handler", r.full))

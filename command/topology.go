@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/ring"
@@ -41,6 +42,12 @@ type Cluster interface {
 	// Publish sends a message to all reachable members, which call Server.Deliver for their
 	// subscribers. It does not wait, and does not keep the bytes.
 	Publish(channel, message []byte)
+	// ShareUsers sends changes of users to the other members, which call Server.MergeUsers, and waits for those
+	// that it can reach. The others get them later. It returns an error if a member refuses them.
+	ShareUsers(changes []byte) error
+	// Scores asks the other owners of keys for Server.Score, and waits for them. It returns the lowest score of each
+	// key, or the greatest number if there is none.
+	Scores(order eviction.Order, names [][]byte) []uint64
 	// Figures reports the figures of this node's replication.
 	Figures(*metrics.Report)
 	// Repair runs a round of anti-entropy for some slots, or for all if none are given, and waits
@@ -226,6 +233,9 @@ func (s *Server) SetTopology(t *Topology) {
 	t.taken = t.takenSince(old)
 	s.topology.Store(t)
 	s.dropShardTopics(t)
+	if old != nil && old.owned != nil && t.owned != nil && *old.owned != *t.owned { // this node does not learn of changes in slots that it has lost
+		s.InvalidateAll()
+	}
 	if old != nil && old.placeholder {
 		s.starting.end()
 	}

@@ -103,7 +103,7 @@ func (x *exec) run() {
 		}
 		part := x.queue[:max(n, bit(!first))]
 		x.queue = x.queue[len(part):]
-		if n > 0 || first {
+		if x.call.recheck(part); n > 0 || first {
 			x.segment(part)
 		} else {
 			x.runOne(&part[0])
@@ -183,8 +183,11 @@ func (x *exec) claim(part []queued) {
 		} else {
 			database = q.selects(database)
 		}
-		x.keys = append(x.keys, keys)
+		if x.keys = append(x.keys, keys); x.call.tracks {
+			x.call.track(part[i].row, keys)
+		}
 	}
+	x.call.own(slices.ContainsFunc(part, func(q queued) bool { return q.row.keyed() && x.call.touches(q.row) }))
 }
 
 // mode returns the mode for a segment. Only in a cluster is there a difference between reading and

@@ -34,7 +34,7 @@ func newWorker(s *Server) *worker { return &worker{srv: s, txn: new(replica.Txn)
 // Open implements resp.Worker.
 func (w *worker) Open(s *resp.Session) {
 	cl := newClient(s)
-	cl.login(w.srv.Settings().RequirePass == "")
+	cl.login(w.srv.users.Default, w.srv.users.Open())
 	s.State = cl
 	w.srv.clients.add(cl)
 }
@@ -45,6 +45,8 @@ func (w *worker) Close(s *resp.Session) {
 	w.srv.clients.remove(cl)
 	w.srv.hub.unsubscribeAll(cl)
 	w.srv.monitors.remove(cl)
+	w.srv.tracking.stop(cl)
+	w.srv.evictor.writers.forget(s)
 	w.srv.pause.forget(s)
 	w.srv.starting.forget(s)
 	w.srv.seeking.forget(s)
@@ -109,6 +111,17 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 		}
 		c.view = w.srv.topology.Load()
 	}
+	if w.srv.Settings().evicts() && w.srv.evictor.suspends(c) {
+		return resp.Stall
+	}
+	if t := c.cl.tracker.Load(); t != nil {
+		return w.doTracked(c, t)
+	}
+	return w.run(c)
+}
+
+// run refuses a well-formed command, suspends it, queues it or executes it.
+func (w *worker) run(c *call) resp.Verdict {
 	if refusal := w.refuse(c); refusal != "" {
 		w.reject(c, refusal)
 		return resp.Done
@@ -116,7 +129,7 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	if w.srv.pause.suspends(c) {
 		return resp.Stall
 	}
-	if c.cl.multi && !r.has(queueless) {
+	if c.cl.multi && !c.row.has(queueless) {
 		c.enqueue()
 		return resp.Done
 	}
@@ -162,10 +175,15 @@ func (w *worker) refuse(c *call) string {
 	r, cl := c.row, c.cl
 	if !cl.authed {
 		// If the password was removed, unauthenticated clients may do everything.
-		open := w.srv.Settings().RequirePass == ""
+		open := w.srv.users.Open()
 		c.s.SetTrusted(open)
 		if !open && !r.has(noAuth) {
 			return "NOAUTH Authentication required."
+		}
+	}
+	if !cl.unrestricted() {
+		if refusal := c.noPermission(); refusal != "" {
+			return refusal
 		}
 	}
 	if r.has(alone) && w.srv.coordinator != nil {
@@ -332,6 +350,20 @@ func (w *worker) claim(c *call) {
 	} else {
 		c.pos, c.keys = c.row.addKeys(c.txn, c.database, c.args, c.pos, c.keys)
 	}
+	if c.own(c.touches(c.row)); c.tracks {
+		c.track(c.row, c.keys)
+	}
+}
+
+// own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
+func (c *call) own(touch bool) {
+	c.txn.Origin = c.s.ID()
+	c.txn.NoteUse(touch)
+}
+
+// touches reports whether a command of the client counts as an access to its keys.
+func (c *call) touches(r *row) bool {
+	return !r.has(noTouch) && (!c.cl.marked(markNoTouch) || r.full == "touch")
 }
 
 // ended finishes a command in the session's turn, after its transaction has ended. Its reply starts

@@ -20,6 +20,11 @@ func clashes(c *Config) []clash {
 		add(fmt.Sprintf("the path is longer than the system allows for a socket (%d bytes)", most), "unixsocket")
 	}
 
+	if c.Engine == "lsm" && c.MaxmemoryPolicy != "noeviction" {
+		add("lsm keeps no key in memory, so removing keys would free none: use the engine memory or bitcask",
+			"maxmemory-policy", "engine")
+	}
+
 	tlsClashes(c, add)
 	if c.TLSPort != 0 && c.TLSCA == "" && c.TLSAuthClients != "no" {
 		// The default has no effect without tls-ca, so only a value that was set is a fault.

@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"io/fs"
 	"log/slog"
 	"time"
@@ -22,6 +23,12 @@ type Config struct {
 	ProtectedMode bool   // without a password, reject clients from other machines
 	Requirepass   Secret // password for AUTH; "" for none
 
+	ACLFile          string // path; "" for none
+	ACLPubsubDefault string // "allchannels" or "resetchannels"
+	ACLLogMaxLen     int    // most entries
+	MasterUser       string // see [Config.Login]
+	MasterAuth       Secret
+
 	TLSPort int    // TCP port with TLS; 0 for none
 	TLSCert string // path of the PEM certificate chain
 	TLSKey  string // path of its PEM private key
@@ -37,13 +44,18 @@ type Config struct {
 	LuaTimeLimit            int          // longest time of a script, in milliseconds; 0 for none
 	ClientQueryBufferLimit  int64        // most bytes of a client's commands that wait
 	ClientOutputBufferLimit OutputLimits // most bytes of replies that a client has not read
+	TrackingTableMaxKeys    int          // 0 for no limit
 	MaxmemoryClients        MemoryShare  // most bytes of all clients' buffers; see [Config.ClientMemory]
 
 	Engine          string // "memory", "bitcask" or "lsm"
 	Dir             string // absolute path of the data directory
 	Fsync           string // "always", "everysec" or "no"
-	Maxmemory       int64  // bytes of data above which writes are rejected; 0 for no limit
-	MaxmemoryPolicy string // "noeviction"
+	Maxmemory       int64  // bytes of data and buffers; 0 for no limit
+	MaxmemoryPolicy string // see the table
+
+	MaxmemorySamples int // keys
+	LFULogFactor     int
+	LFUDecayTime     int // minutes
 
 	NotifyKeyspaceEvents string // letters of Redis, without A; "" for no events
 
@@ -201,4 +213,9 @@ func (c *Config) Durable() bool { return c.Engine != "memory" }
 func (c *Config) Level() (level slog.Level) {
 	_ = level.UnmarshalText([]byte(c.LogLevel)) // the names are the same
 	return level
+}
+
+// Login returns what the node itself logs in with at the client port of a node. user is "" for the default user.
+func (c *Config) Login() (user, password string) {
+	return c.MasterUser, string(cmp.Or(c.MasterAuth, c.Requirepass))
 }

@@ -79,7 +79,9 @@ func TestKinds(t *testing.T) {
 
 		{"log-level", "WARN", "warn", ""},
 		{"log-level", "loud", "", "argument(s) must be one of the following: debug, info, warn, error"},
-		{"maxmemory-policy", "allkeys-lru", "", "argument(s) must be one of the following: noeviction"},
+		{"maxmemory-policy", "ALLKEYS-LRU", "allkeys-lru", ""},
+		{"maxmemory-policy", "lru", "", "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, " +
+			"volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction"},
 		{"redis-version", "7.4.0", "7.4.0", ""},
 		{"redis-version", "7.4", "", "argument must be a version"},
 		{"redis-version", "7.4.x", "", "argument must be a version"},

@@ -26,7 +26,7 @@ func TestGet(t *testing.T) {
 		{[]string{"slowlog-*", "save"},
 			[][2]string{{"slowlog-log-slower-than", "10000"}, {"slowlog-max-len", "128"}, {"save", ""}}},
 		{[]string{"max[mc]*"}, [][2]string{{"maxclients", "10000"}, {"maxmemory-clients", "auto"}, {"maxmemory", "1048576"},
-			{"maxmemory-policy", "noeviction"}}},
+			{"maxmemory-policy", "noeviction"}, {"maxmemory-samples", "5"}}},
 		{[]string{"tls-ca*"}, [][2]string{{"tls-ca", ""}, {"tls-ca-cert-file", ""}}},
 		{[]string{"requirepass"}, [][2]string{{"requirepass", "pw"}}},
 		{[]string{"dir"}, [][2]string{{"dir", "/srv/data"}}},

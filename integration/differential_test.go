@@ -27,7 +27,9 @@ func testDifferential(t *testing.T, engine string) {
 	}
 	total := commandsWanted(t, engine)
 	for _, f := range families {
-		t.Run(f.name, func(t *testing.T) { p.play(t, f, max(perSequence, total*f.share/shares)) })
+		if !f.evicts || engine != "lsm" {
+			t.Run(f.name, func(t *testing.T) { p.play(t, f, max(perSequence, total*f.share/shares)) })
+		}
 	}
 	t.Run("regressions", func(t *testing.T) { p.playUnits(t, regressions()) })
 	t.Run("arity", p.testArity)

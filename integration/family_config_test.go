@@ -7,6 +7,8 @@ func configDefaults() []unit {
 		one("CONFIG", "SET", "tcp-keepalive", "300"), one("CONFIG", "SET", "slowlog-log-slower-than", "10000"),
 		one("CONFIG", "SET", "slowlog-max-len", "128"), one("CONFIG", "SET", "proto-max-bulk-len", "536870912"),
 		one("CONFIG", "SET", "latency-monitor-threshold", "0"), one("CONFIG", "SET", "notify-keyspace-events", ""),
+		one("CONFIG", "SET", "maxmemory-policy", "noeviction", "maxmemory-samples", "5", "lfu-log-factor", "10", "lfu-decay-time", "1",
+			"acllog-max-len", "128", "acl-pubsub-default", "resetchannels", "tracking-table-max-keys", "1000000"),
 	}
 }
 
@@ -30,6 +32,13 @@ func configChoices() []choice {
 			letters := pick(g, "", "A", "AKE", "KEA", "Kg$", "xEz", "gg", "mKEn", "AKEnm", "nA", "g$lshzxetdE", "dtexzhsl$g",
 				"Q", "a", " ", "K E")
 			return unit{cmd("CONFIG", "SET", "notify-keyspace-events", letters), cmd("CONFIG", "GET", "notify-*")}
+		}},
+		{4, func(g *gen) unit {
+			name := pick(g, "maxmemory-samples", "lfu-log-factor", "lfu-decay-time", "acllog-max-len", "tracking-table-max-keys")
+			return unit{cmd("CONFIG", "SET", name, pick(g, "1", "20", "x", "1.5", "")), cmd("CONFIG", "GET", name)}
+		}},
+		{1, func(g *gen) unit {
+			return unit{cmd("CONFIG", "SET", "acl-pubsub-default", pick(g, "allchannels", "ResetChannels", "x")), cmd("CONFIG", "GET", "acl*")}
 		}},
 		{1, func(*gen) unit { return one("CONFIG", "RESETSTAT") }},
 		{1, func(*gen) unit { return one("CONFIG", "REWRITE") }},

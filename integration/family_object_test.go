@@ -30,6 +30,21 @@ func objectChoices() []choice {
 	}
 }
 
+// policyChoices set a policy of eviction, and look at how a new key was used. With these settings, each access counts.
+func policyChoices() []choice {
+	return []choice{{1, func(g *gen) unit {
+		policy := pick(g, "allkeys-lru", "allkeys-lfu", "Volatile-LFU", "volatile-ttl", "allkeys-random", "volatile-random",
+			"volatile-lru", "noeviction", "lru")
+		u := unit{cmd("CONFIG", "SET", "maxmemory-policy", policy, "lfu-log-factor", "0", "lfu-decay-time", "0"),
+			cmd("CONFIG", "GET", "maxmemory-policy"), cmd("DEL", "k"), cmd("SET", "k", "v")}
+		for range g.IntN(5) {
+			u = append(u, pick(g, cmd("GET", "k"), cmd("TOUCH", "k"), cmd("EXISTS", "k"), cmd("TTL", "k"), cmd("TYPE", "k"),
+				cmd("APPEND", "k", "v"), cmd("STRLEN", "k"), cmd("OBJECT", "REFCOUNT", "k")))
+		}
+		return append(u, cmd("OBJECT", "FREQ", "k"), cmd("OBJECT", "IDLETIME", "k"))
+	}}}
+}
+
 // encodingOfCollection reads the encoding of a new collection after each change, sometimes around the largest size of a
 // small one.
 func encodingOfCollection(g *gen) unit {

@@ -99,6 +99,7 @@ type family struct {
 	lasts   bool // see gen
 	pages   bool // see gen
 	exact   bool // it sets no expiry relative to now, so that EXPIRETIME must be equal
+	evicts  bool // it needs an engine that can evict keys
 	setup   []unit
 	after   []unit
 }

@@ -47,6 +47,10 @@ func (h *testHost) Call(proto int, words [][]byte) ([]byte, error) {
 	return w.Bytes(), nil
 }
 
+func (h *testHost) Allows(words [][]byte) (allowed, known bool) {
+	return len(words) == 1, string(words[0]) != "fail"
+}
+
 func (h *testHost) Log(_ int, text string) { h.logged = append(h.logged, text) }
 
 var errLate = errors.New("too late")
@@ -79,6 +83,7 @@ func TestScripts(t *testing.T) {
 		{"local n = 0 for i = 1, ARGV[1] do n = n + i end return n", ":28\r\n"},
 		{"return redis.call('echo', 0.1, 1e17, 5)",
 			"*4\r\n$4\r\necho\r\n$19\r\n0.10000000000000001\r\n$5\r\n1e+17\r\n$1\r\n5\r\n"},
+		{"return {redis.acl_check_cmd('ok'), redis.acl_check_cmd('ok', 1)}", "*2\r\n:1\r\n$-1\r\n"},
 		{"return redis.call('ok')", "+OK\r\n"},
 		{"return redis.pcall('fail').err", "$11\r\nWRONG thing\r\n"},
 		{"return redis.call('null') == false", ":1\r\n"},

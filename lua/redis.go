@@ -33,27 +33,11 @@ func redisPCall(s *State, l *vm.LState) int { return s.call(l, false) }
 
 // call runs a command. raise says whether an error of the command is one of the script.
 func (s *State) call(l *vm.LState, raise bool) int {
-	n := l.GetTop()
-	switch {
-	case s.registering != nil:
+	if s.registering != nil {
 		return s.refuseCall(l, "a library can only call commands in its functions")
-	case n == 0:
-		return s.answer(l, s.failed("ERR Please specify at least one argument for this redis lib call"), raise)
 	}
-	s.words = s.words[:0]
-	for i := 1; i <= n; i++ {
-		switch v := l.Get(i).(type) {
-		case vm.LString:
-			word := []byte{} // not nil, with which commands mean a missing argument
-			if v != "" {
-				word = unsafe.Slice(unsafe.StringData(string(v)), len(v))
-			}
-			s.words = append(s.words, word)
-		case vm.LNumber:
-			s.words = append(s.words, appendNumber(make([]byte, 0, 24), float64(v), 17))
-		default:
-			return s.answer(l, s.failed("ERR Lua redis lib command arguments must be strings or integers"), raise)
-		}
+	if wrong := s.takeWords(l); wrong != "" {
+		return s.answer(l, s.failed(wrong), raise)
 	}
 	reply, err := s.host.Call(s.proto, s.words)
 	clear(s.words)
@@ -64,6 +48,29 @@ func (s *State) call(l *vm.LState, raise bool) int {
 	s.meter.spend(l, 32+len(reply)>>4)
 	v, _ := s.value(reply)
 	return s.answer(l, v, raise)
+}
+
+// takeWords makes the arguments the words of a command. It returns an error for the script, or "".
+func (s *State) takeWords(l *vm.LState) (wrong string) {
+	if l.GetTop() == 0 {
+		return "ERR Please specify at least one argument for this redis lib call"
+	}
+	s.words = s.words[:0]
+	for i := 1; i <= l.GetTop(); i++ {
+		switch v := l.Get(i).(type) {
+		case vm.LString:
+			word := []byte{} // not nil, with which commands mean a missing argument
+			if v != "" {
+				word = unsafe.Slice(unsafe.StringData(string(v)), len(v))
+			}
+			s.words = append(s.words, word)
+		case vm.LNumber:
+			s.words = append(s.words, appendNumber(make([]byte, 0, 24), float64(v), 17))
+		default:
+			return "ERR Lua redis lib command arguments must be strings or integers"
+		}
+	}
+	return ""
 }
 
 // failed returns the table that stands for an error.
@@ -164,10 +171,15 @@ func redisFalse(_ *State, l *vm.LState) int {
 	return 1
 }
 
-// redisCheckACL returns true, because the only user may do everything.
+// redisCheckACL returns whether the user may send a command.
 func redisCheckACL(s *State, l *vm.LState) int {
-	if l.GetTop() == 0 {
-		return s.answer(l, s.failed("ERR Please specify at least one argument for this redis.acl_check_cmd() call"), true)
+	if wrong := s.takeWords(l); wrong != "" {
+		return s.answer(l, s.failed(wrong), true)
 	}
-	return redisTrue(s, l)
+	allowed, known := s.host.Allows(s.words)
+	if clear(s.words); !known {
+		return s.answer(l, s.failed("ERR Invalid command passed to redis.acl_check_cmd()"), true)
+	}
+	l.Push(vm.LBool(allowed))
+	return 1
 }

@@ -12,6 +12,8 @@ type Host interface {
 	// Call runs a command. The reply is in version 2 or 3 of the Redis protocol, and is valid until
 	// the next call. An error ends the script, and Run returns it.
 	Call(proto int, words [][]byte) (reply []byte, err error)
+	// Allows reports whether the user may send a command. known is false if there is no such command.
+	Allows(words [][]byte) (allowed, known bool)
 	// Log writes a line to the server's log. level is one of the numbers redis.LOG_….
 	Log(level int, text string)
 }

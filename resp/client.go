@@ -46,6 +46,10 @@ func (s *Session) SetTrusted(ok bool) { s.trusted = ok }
 // and is not closed when it is idle.
 func (s *Session) SetPubSub(on bool) { s.pubsub.Store(on) }
 
+// KeepOrder says whether messages must not overtake the replies of earlier commands, unless these are blocked: see
+// Later.UntilClosed.
+func (s *Session) KeepOrder(on bool) { s.ordered = on }
+
 // Hold sets the number of bytes that are kept for the client elsewhere. They count for
 // maxmemory-clients like the client's buffers.
 func (s *Session) Hold(n int64) { s.held.Store(n) }

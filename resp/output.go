@@ -232,8 +232,11 @@ func (s *Session) Push(frame []byte, from *Session) {
 	s.oobMu.Lock()
 	first := len(s.oob) == 0
 	s.oob = append(s.oob, frame...)
-	waiting := int64(len(s.oob)) + s.obuf.Load()
+	waiting := int64(len(s.oob))
 	s.oobMu.Unlock()
+	if s.pubsub.Load() { // the replies of other clients have a limit of their own
+		waiting += s.obuf.Load()
+	}
 	if hard := s.srv.Limits().PubSub.Hard; hard > 0 && waiting > hard {
 		s.srv.log.Warn("closing client: it does not read its messages", "id", s.id,
 			"addr", s.remote, "bytes", waiting)
@@ -269,7 +272,7 @@ func (s *Session) insert(frames []byte) {
 // that might be the confirmation of the subscription to such messages.
 func (s *Session) drainMessages() {
 	msgs := s.messages()
-	if len(s.laters) > 0 && len(s.w.buf) == 0 && s.w.proto == 3 {
+	if len(s.laters) > 0 && len(s.w.buf) == 0 && s.w.proto == 3 && (!s.ordered || s.laters[0].untilClosed) {
 		s.out.add(msgs)
 		return
 	}

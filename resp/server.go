@@ -27,11 +27,14 @@ type Options struct {
 	// means the system's default.
 	Backlog int
 	Log     *slog.Logger
+	// HasPassword reports whether clients must log in, so that Limits.Protected does not apply. It may be nil.
+	HasPassword func() bool
 }
 
 // Counters are totals since the start.
 type Counters struct {
 	Accepted, Rejected int64 // connections
+	Evicted            int64 // clients that were closed because of Limits.ClientMemory
 	In, Out            int64 // bytes
 }
 
@@ -40,20 +43,22 @@ type Counters struct {
 // It starts one goroutine for each listener, those of the crew, one or two for each TLS connection,
 // and the cron that looks for idle clients. Close stops them all and waits for them.
 type Server struct {
-	handler Handler
-	log     *slog.Logger
-	limits  atomic.Pointer[Limits]
-	crew    *crew
-	guests  atomic.Uint64 // index of the loop that gets the next guest
-	nextID  atomic.Int64
-	mem     atomic.Int64 // bytes of all client buffers
-	netIn   atomic.Int64
-	netOut  atomic.Int64
-	accepts atomic.Int64
-	rejects atomic.Int64
-	buffers bufferPool
-	reclaim reclaimer
-	backlog int
+	handler     Handler
+	log         *slog.Logger
+	limits      atomic.Pointer[Limits]
+	crew        *crew
+	hasPassword func() bool   // see Options
+	guests      atomic.Uint64 // index of the loop that gets the next guest
+	nextID      atomic.Int64
+	mem         atomic.Int64 // bytes of all client buffers
+	netIn       atomic.Int64
+	netOut      atomic.Int64
+	accepts     atomic.Int64
+	rejects     atomic.Int64
+	evicted     atomic.Int64
+	buffers     bufferPool
+	reclaim     reclaimer
+	backlog     int
 	// unfinished counts the replies with ToTheEnd that are not known yet.
 	unfinished atomic.Int64
 	stop       chan struct{}
@@ -77,6 +82,7 @@ func New(h Handler, o Options) (*Server, error) {
 	s := &Server{handler: h, log: o.Log, backlog: o.Backlog, sessions: map[int64]*Session{}, stop: make(chan struct{})}
 	s.SetLimits(o.Limits)
 	var err error
+	s.hasPassword = o.HasPassword
 	if s.crew, err = newCrew(s, max(1, o.Loops), o.Adapt); err != nil {
 		return nil, err
 	}
@@ -109,7 +115,7 @@ func (s *Server) outputPause() int {
 
 // Counters returns the server's totals.
 func (s *Server) Counters() Counters {
-	return Counters{s.accepts.Load(), s.rejects.Load(), s.netIn.Load(), s.netOut.Load()}
+	return Counters{s.accepts.Load(), s.rejects.Load(), s.evicted.Load(), s.netIn.Load(), s.netOut.Load()}
 }
 
 // Listen accepts connections at a "tcp" address or a "unix" path until Close. If tc is not nil,
@@ -199,7 +205,7 @@ func (s *Server) admit(nc net.Conn, tc *tls.Config) {
 		refuse(errMaxClients)
 		return
 	}
-	if lim.Protected && !isLocal(nc.RemoteAddr()) {
+	if lim.Protected && !isLocal(nc.RemoteAddr()) && (s.hasPassword == nil || !s.hasPassword()) {
 		refuse(errProtected)
 		return
 	}
@@ -293,6 +299,7 @@ func (s *Server) evictLargest() {
 	if largest != nil && total > s.Limits().ClientMemory {
 		s.log.Warn("closing the client with the largest buffers: maxmemory-clients is exceeded",
 			"id", largest.id, "addr", largest.remote, "bytes", size)
+		s.evicted.Add(1)
 		largest.Kill()
 	}
 }

@@ -134,6 +134,7 @@ type Session struct {
 	stalled    bool
 	paused     bool // execution stopped although the input may contain more complete commands
 	trusted    bool
+	ordered    bool // see KeepOrder
 	closing    bool // executes no more commands, and closes after all output is written
 	broken     bool // the socket failed
 	gone       bool

@@ -70,7 +70,7 @@ func (d *conditional) decide() (result, error) {
 	changes, _ := d.call.decide(r.found)
 	nothing := func(y change) bool {
 		f := &r.found[y.key]
-		return y.deletes && !f.damaged && f.record.Reapable(now)
+		return y.deletes && !f.damaged && f.record.Reapable(now) && (!d.call.Frees || len(f.record.Values) == 0)
 	}
 	changes = slices.DeleteFunc(changes, nothing)
 	if len(changes) == 0 {
@@ -184,7 +184,7 @@ func (d *conditional) storeHere() (accepted bool) {
 		return false
 	}
 	d.pos, d.err = d.c.local(d.tasks, replica.Write, keys, func(x *replica.Records) {
-		accepted = !d.c.old(d.since)
+		accepted, x.Origin = !d.c.old(d.since), d.origin
 		for i, seen := range seen {
 			w, err := x.Versioned(i)
 			accepted = accepted && (err != nil || w.Accepts(seen))

@@ -102,6 +102,9 @@ type Quorum struct{ R, W int }
 // Call is one transaction of a command. All of its keys must be in one slot. The Call and its Txn must not change until
 // the step's Done was called.
 type Call struct {
+	// Frees makes a deletion replace expired values, too, so that their bytes are free at once.
+	Frees bool
+
 	Txn *replica.Txn
 	// Step may have to decide more than once, if other clients write at the same time: only the last time counts. It
 	// and its Done are called on any goroutine, perhaps before Start returns.

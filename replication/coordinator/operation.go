@@ -13,6 +13,7 @@ import (
 
 // operation is what plain writes and conditional commands have in common. A task carries it out from beginning to end.
 type operation struct {
+	origin int64 // of the command's transaction
 	route
 	copies
 	ticket  *ticket         // of the keys' turn; nil: the operation does not have it
@@ -50,6 +51,7 @@ func (o *operation) start(x *Call, run func() error) {
 
 // carryOut carries out a command that has the turn, or does not need it.
 func (o *operation) carryOut(x *Call, run func() error) {
+	o.origin = x.Txn.Origin
 	o.c.o.Tasks.Inline(func(t task.Tasks) {
 		o.runIn(t)
 		o.answer(x, run())

@@ -121,7 +121,7 @@ func (w *overwrite) chooseTargets() []quorum.Effect {
 
 // decideHere decides over this node's records, and stores the new ones.
 func (w *overwrite) decideHere(x *replica.Records) {
-	w.records, w.err = nil, nil
+	w.records, w.err, x.Origin = nil, nil, w.origin
 	if w.read == nil {
 		w.since = w.c.o.Ages()
 	} else if w.c.old(w.since) {

@@ -100,6 +100,7 @@ func (q *quickWrite) begin() {
 	q.pass, q.made = pass, false
 	q.records.Reset(q.c.store, replica.Write, q)
 	q.records.Key(q.keys[0])
+	q.records.Origin = q.x.Txn.Origin
 	if q.c.store.TryRecords(&q.records) {
 		q.Done(&q.records)
 	} else {

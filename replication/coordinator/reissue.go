@@ -41,6 +41,7 @@ func (w *overwrite) reissue(sends []quorum.Effect) ([]quorum.Effect, error) {
 
 // renewRecords makes new records for all changes, except where a later write of this node has replaced this one.
 func (w *overwrite) renewRecords(x *replica.Records) {
+	x.Origin = w.origin
 	w.records, w.replaced = slices.Clone(w.records), 0 // earlier sightings refer to the previous ones
 	for j := range w.changes {
 		y, r := &w.changes[j], &w.records[j].Versioned

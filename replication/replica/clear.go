@@ -39,6 +39,7 @@ type clearer struct {
 func (c *clearer) remove() error {
 	s := c.store
 	c.txn.resetRemoval(s, s.clock.Milli(), c)
+	c.txn.Origin = unreported
 	for _, k := range c.keys {
 		c.txn.Key(k)
 	}

@@ -159,7 +159,11 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
 	switch {
 	case v.found && v.changed:
-		t.put(v, k, c)
+		if t.put(v, k, c); v.use != (engine.Use{}) {
+			c.Use = v.use
+		} else if !old.Found || lapsed {
+			c.Use = s.policy.Load().Fresh(t.now)
+		}
 	case v.found || !old.Found || v.before.shown < 0:
 		return // nothing has changed, or nothing was visible
 	case !v.changed && (!lapsed || s.replicated || t.keeping):

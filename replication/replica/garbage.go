@@ -2,6 +2,7 @@ package replica
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/rldb/rldb/engine"
 )
@@ -60,12 +61,26 @@ func garbageKey(name uint64) engine.Key {
 	return engine.Key{Slot: uint16(name & slotMask), Space: garbageSpace, Hash: engine.Hash(b), Name: b}
 }
 
+// Freeing reports whether pages of removed collections may still take memory.
+func (s *Store) Freeing() bool { return !s.replicated && (s.garbage.Load() || s.freeing.Load() > 0) }
+
+// FreePages frees pages of removed collections for a moment, as the sweep does. It may wait for a disk. It returns
+// false if that has failed.
+func (s *Store) FreePages() bool {
+	s.garbage.Store(true)
+	until := time.Now().Add(sweepWork)
+	return s.collectGarbage(func() bool { return time.Now().After(until) })
+}
+
 // collectGarbage frees the pages of removed collections until late returns true. A replicated store has
-// no collections.
-func (s *Store) collectGarbage(late func() bool) {
-	if s.replicated || !s.garbage.Swap(false) {
-		return
+// no collections. It returns false after an error.
+func (s *Store) collectGarbage(late func() bool) bool {
+	if s.replicated || !s.garbage.Load() {
+		return true
 	}
+	s.freeing.Add(1)
+	defer s.freeing.Add(-1)
+	s.garbage.Store(false)
 	for slot := range uint16(engine.Slots) {
 		for s.eng.Len(slot, garbageSpace) > 0 {
 			var g garbage
@@ -79,10 +94,11 @@ func (s *Store) collectGarbage(late func() bool) {
 			}
 			if err != nil || late() {
 				s.garbage.Store(true)
-				return
+				return err == nil
 			}
 		}
 	}
+	return true
 }
 
 // garbage is a removed collection. It is the visitor that finds it, and the step that frees some of its

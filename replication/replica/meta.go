@@ -218,6 +218,9 @@ func (s *Store) entryChanged(k *engine.Key, from, to entryState) {
 	}
 	if from.shown != to.shown {
 		s.updateCounters(regionOf(k), from.shown, to.shown)
+		if n := one(to.shown < 0) - one(from.shown < 0); n != 0 {
+			s.deadNames.Add(n * int64(len(k.Name)))
+		}
 	}
 	if from.siblings != to.siblings {
 		s.siblings.Add(one(to.siblings) - one(from.siblings))

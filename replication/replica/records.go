@@ -47,6 +47,7 @@ type rec struct {
 	from      int // position of the encoded head in Records.bytes
 	to        int
 	body      []byte
+	differs   bool // a reader could notice the change
 	tally
 }
 
@@ -67,7 +68,7 @@ func (r *Records) Reset(s *Store, mode engine.Mode, step RecordStep) {
 		r.bytes = nil
 	}
 	r.reset(s, mode, r)
-	r.step, r.mode, r.inside, r.found = step, mode, false, r.found[:0]
+	r.step, r.mode, r.inside, r.found, r.recs = step, mode, false, r.found[:0], r.recs[:0]
 	r.unhashed, r.stale, r.salvage, r.tries = false, false, nil, 0
 }
 

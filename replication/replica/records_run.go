@@ -164,6 +164,10 @@ func (r *Records) save(i int, old *engine.Entry, c *engine.Change) {
 		c.Meta, c.Head, c.Body = x.meta, r.bytes[x.from:x.to], x.body
 		x.after = s.stateOf(k, &x.meta)
 	}
+	was, is := old.Found && x.before.shown >= 0, x.action == engine.Put && x.after.shown >= 0
+	if x.differs = was != is || x.action == engine.Put && x.before != x.after; is && !was {
+		c.Use = s.policy.Load().Fresh(r.now)
+	}
 	s.countersOf(k).changed.Add(1) // must precede entryChanged: see filler.next
 	s.count(k, &x.tally, r.now)
 }
@@ -180,8 +184,9 @@ func (r *Records) fail() {
 	}
 }
 
-// report logs newly found damage. It may wait, so no key may be locked.
+// report reports the changes, and logs newly found damage. It may wait, so no key may be locked.
 func (r *Records) report() {
+	r.reportChanges()
 	for i := range r.found {
 		r.store.log.Error("a record is damaged", "slot", r.found[i].Slot, "hash", r.found[i].Hash)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rldb/rldb/clock"
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/record"
 )
 
@@ -56,6 +57,7 @@ type Counters struct {
 // expired keys. Close ends it.
 type Store struct {
 	eng   engine.Engine
+	cache engine.Cache // the same, or nil
 	clock *record.Clock
 	time  *clock.Clock
 	actor atomic.Uint64
@@ -78,21 +80,26 @@ type Store struct {
 	unread     atomic.Bool // load could not read some entries
 	damaged    damaged
 
-	expiring atomic.Int64 // keys with an expiry
-	dead     atomic.Int64 // entries without a visible value
-	siblings atomic.Int64 // entries with several values whose bytes were not cut
-	expired  atomic.Int64
-	changes  atomic.Int64
-	sweepOff atomic.Bool
-	keeping  atomic.Bool // see KeepExpired
-	sealed   atomic.Bool
-	garbage  atomic.Bool   // there may be pages of removed collections
-	order    atomic.Uint64 // an order: see ordered
+	expiring  atomic.Int64 // keys with an expiry
+	dead      atomic.Int64 // entries without a visible value
+	siblings  atomic.Int64 // entries with several values whose bytes were not cut
+	deadNames atomic.Int64 // bytes of the names of dead entries
+	expired   atomic.Int64
+	changes   atomic.Int64
+	sweepOff  atomic.Bool
+	keeping   atomic.Bool // see KeepExpired
+	sealed    atomic.Bool
+	garbage   atomic.Bool   // there may be pages of removed collections
+	order     atomic.Uint64 // an order: see ordered
 	// swapping is held by Swap. Clear shares it, because it must not remove the keys that a database
 	// gets meanwhile.
 	swapping sync.RWMutex
 	// onExpired is nil, or has a function that may be nil.
 	onExpired atomic.Pointer[Expired]
+	onChanged atomic.Pointer[Changes] // may be nil
+	policy    atomic.Pointer[eviction.Policy]
+	opened    int64        // Unix ms
+	freeing   atomic.Int32 // number of goroutines that free pages
 
 	stop chan struct{}
 	wg   sync.WaitGroup
@@ -128,6 +135,9 @@ func Open(o Options) *Store {
 		partKeys: cmp.Or(o.partKeys, partKeys), mostSpent: cmp.Or(o.MostSpent, mostSpent), stop: make(chan struct{})}
 	s.status.Set(Forever, Forever, false)
 	s.actor.Store(o.Actor)
+	s.cache, _ = o.Engine.(engine.Cache)
+	s.opened = time.Now().UnixMilli()
+	s.SetPolicy(eviction.Policy{})
 	if s.random = o.Random; s.random == nil {
 		s.random = rand.Uint64
 	}

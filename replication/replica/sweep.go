@@ -214,7 +214,9 @@ func (s *Store) reap(t *Txn) {
 	for i := range t.eng.Keys {
 		w.Key(t.eng.Keys[i])
 	}
-	if !s.eng.Try(&w.eng) {
+	if s.eng.Try(&w.eng) {
+		w.ended()
+	} else {
 		s.dueAll(t)
 	}
 	r.end()

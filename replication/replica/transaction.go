@@ -8,6 +8,9 @@ import (
 // transaction is what Txn and Records have in common: the keys, the engine's transaction on them,
 // and the counters that depend on its outcome.
 type transaction struct {
+	// Origin is passed to the function of OnChanged. Reset sets it to 0. It must not be negative.
+	Origin int64
+
 	store   *Store
 	eng     engine.Txn
 	index   map[keyID]int // the index of each key, if there are many
@@ -50,7 +53,7 @@ func KeyOf(name []byte) (k engine.Key) {
 func (t *transaction) reset(s *Store, mode engine.Mode, step engine.Step) {
 	t.store, t.counted, t.marked, t.order = s, false, t.marked[:0], s.ordered()
 	t.eng.Keys, t.eng.Mode, t.eng.Step = t.eng.Keys[:0], mode, step
-	t.eng.Err, t.eng.Pos, t.moved = nil, 0, false
+	t.eng.Err, t.eng.Pos, t.moved, t.eng.Touch, t.Origin = nil, 0, false, nil, 0
 	if len(t.index) > 0 {
 		clear(t.index)
 	}

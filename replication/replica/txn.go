@@ -40,7 +40,8 @@ type Txn struct {
 	pages   pageChanges // of collections
 	pool    collection.Pool
 
-	parts parts // see UseParts
+	parts   parts        // see UseParts
+	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
 
 	deciding bool // the step runs
 	left     bool // it has called Leave
@@ -56,6 +57,7 @@ type val struct {
 	expireAt int64
 	version  uint64
 	corrupt  bool
+	use      engine.Use // for the new value; zero: see put
 	floor    record.HLC // the dot of the next value must exceed this time
 	name     uint64     // what collection.NameOf returns for the old value, if it was read
 	next     uint64
@@ -223,6 +225,7 @@ func (t *Txn) ended() {
 	if t.frees {
 		t.store.garbage.Store(true)
 	}
+	t.reportChanges()
 }
 
 // Start runs a transaction on the engine's pool after Try has returned false. It returns at once.
