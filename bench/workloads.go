@@ -22,6 +22,7 @@ func workloads() []workload {
 		{"types", "commands on each data type, by number of members", 3, types},
 		{"defaults", "the default tests of redis-benchmark on an empty server, by -r and pipeline depth", 3, asTyped},
 		{"elements", "memory of an element of each data type, by size of the collections", 1, elements},
+		{"cache", "a cache with a limit, by policy: Zipfian GETs, and a SET after each miss", 1, cache},
 		{"sizes", "SET and GET by size of the values", 3, sizes},
 		{"connections", "SET and GET by number of connections, and the memory of idle ones", 3, connections},
 		{"latency", "GETs at a fixed rate while SETs arrive at another", 3, latency},

@@ -30,7 +30,8 @@ func stagesOf(t *testing.T, w workload, args ...string) map[string]stage {
 // its own, and that each aim belongs to a subject of one of them.
 func TestStages(t *testing.T) {
 	want := map[string]int{
-		"strings": 5, "types": 2, "defaults": 6, "elements": 18, "sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "gap": 4,
+		"strings": 5, "types": 2, "defaults": 6, "elements": 18, "cache": 7,
+		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "gap": 4,
 	}
 	aimed := map[string]bool{}
 	for _, w := range workloads() {
