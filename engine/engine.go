@@ -63,8 +63,8 @@ func Hash(name []byte) uint64 { return murmur3.Sum64(name) }
 // digests do not need the value.
 type Meta [16]byte
 
-// Use is three opaque bytes that a Cache keeps with each entry, in memory only. They are zero until they are set.
-type Use = [3]byte
+// Use is 24 opaque bits that a Cache keeps with each entry, in memory only. They are zero until they are set.
+type Use = uint32
 
 // Toucher returns the Use of an entry after an access. It is called under the rules of Decide.
 type Toucher interface{ Touch(Use) Use }

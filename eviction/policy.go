@@ -37,17 +37,12 @@ func Named(name string) Policy {
 
 // Use tells how a key was used. With LeastFrequent it is the counter, and the minute of the last access modulo
 // 2^16. Otherwise it is the second of the last access modulo 2^24. It is never zero. All times here are Unix ms.
-type Use = [3]byte
+type Use = uint32
 
 // newCount is the counter of a new key, so that it is not the first one to be removed.
 const newCount = 5
 
-func useOf(n uint32) Use {
-	if n&(1<<24-1) == 0 {
-		n = 1
-	}
-	return Use{byte(n), byte(n >> 8), byte(n >> 16)}
-}
+func useOf(n uint32) Use { return max(n&(1<<24-1), 1) }
 
 // UsedAt returns the Use of a key whose last access was at a time.
 func UsedAt(at int64) Use { return useOf(uint32(at / 1000)) }
@@ -79,13 +74,13 @@ func (p *Policy) Touch(u Use, now int64) Use {
 // Count returns the counter of a key.
 func (p *Policy) Count(u Use, now int64) uint8 {
 	if p.DecayMinutes == 0 {
-		return u[0]
+		return uint8(u)
 	}
-	minutes := uint16(now/60_000) - (uint16(u[1]) | uint16(u[2])<<8)
+	minutes := uint16(now/60_000) - uint16(u>>8)
 	if minutes == math.MaxUint16 { // another goroutine has read the clock a moment later
 		minutes = 0
 	}
-	return uint8(max(int64(u[0])-int64(minutes)/p.DecayMinutes, 0))
+	return uint8(max(int64(uint8(u))-int64(minutes)/p.DecayMinutes, 0))
 }
 
 // LongestIdle is about the greatest result of Idle, 193 days. After that, a key seems to be new again.
@@ -94,8 +89,7 @@ const LongestIdle = 1<<24 - 1<<16
 // Idle returns the seconds since the last access of a key.
 func Idle(u Use, now int64) int64 {
 	const wrap, ahead = 1 << 24, 60 // as in Count, the access may seem to be in the future
-	then := int64(u[0]) | int64(u[1])<<8 | int64(u[2])<<16
-	return max((now/1000-then+ahead)&(wrap-1)-ahead, 0)
+	return max((now/1000-int64(u)+ahead)&(wrap-1)-ahead, 0)
 }
 
 // Score returns a number that is the greater the sooner a key should be removed.

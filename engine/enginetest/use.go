@@ -12,10 +12,7 @@ import (
 type counter struct{}
 
 // Touch implements engine.Toucher.
-func (counter) Touch(u engine.Use) engine.Use {
-	u[0]++
-	return u
-}
+func (counter) Touch(u engine.Use) engine.Use { return u + 1 }
 
 // Cache tests an engine that implements engine.Cache: a Use survives new values of any size, and the memory of
 // removed entries is free at once.
@@ -26,13 +23,13 @@ func Cache(t *testing.T, open Open) {
 		t.Error("a missing entry has a Use")
 	}
 	_, err := Do(e, engine.Write, []engine.Key{k}, func(x *engine.Txn) {
-		x.New[0] = engine.Change{Action: engine.Put, Use: engine.Use{0, 1, 2}}
+		x.New[0] = engine.Change{Action: engine.Put, Use: 0xf20100}
 	})
 	must(t, err)
 	for i, size := range []int{1, 2, 500, 300_000, 1} {
 		_, err := put(e, k, engine.Meta{}, strings.Repeat("v", size))
 		must(t, err)
-		if u, _ := c.Use(k, counter{}); u != (engine.Use{byte(i), 1, 2}) {
+		if u, _ := c.Use(k, counter{}); u != 0xf20100+engine.Use(i) {
 			t.Errorf("after %d accesses and a value of %d bytes, the Use is %v", i, size, u)
 		}
 	}

@@ -26,7 +26,7 @@ type entry []byte
 const (
 	metaAt = 2
 	useAt  = metaAt + len(engine.Meta{})
-	nameAt = useAt + len(engine.Use{})
+	nameAt = useAt + 3
 
 	// longName is the length from which an entry stores the hash of its name, so that no step has
 	// to hash a longer name.
@@ -45,7 +45,7 @@ func entrySize(name, value int) int {
 // init writes the entry of k, except for its meta and value.
 func (e entry) init(k *engine.Key) {
 	binary.LittleEndian.PutUint16(e, placeOf(k.Slot, k.Space))
-	*e.use() = engine.Use{}
+	e.setUse(0)
 	n := nameAt + binary.PutUvarint(e[nameAt:], uint64(len(k.Name)))
 	if len(k.Name) >= longName {
 		binary.LittleEndian.PutUint64(e[n:], k.Hash)
@@ -56,7 +56,15 @@ func (e entry) init(k *engine.Key) {
 
 func (e entry) place() uint16      { return binary.LittleEndian.Uint16(e) }
 func (e entry) meta() *engine.Meta { return (*engine.Meta)(e[metaAt:useAt]) }
-func (e entry) use() *engine.Use   { return (*engine.Use)(e[useAt:nameAt]) }
+
+func (e entry) use() engine.Use {
+	return engine.Use(binary.LittleEndian.Uint16(e[useAt:])) | engine.Use(e[useAt+2])<<16
+}
+
+func (e entry) setUse(u engine.Use) {
+	binary.LittleEndian.PutUint16(e[useAt:], uint16(u))
+	e[useAt+2] = byte(u >> 16)
+}
 
 // nameRange returns the position of the name.
 func (e entry) nameRange() (from, to int) {
@@ -106,8 +114,8 @@ func (e entry) set(ch *engine.Change) {
 	} else {
 		binary.PutUvarint(e[at:], uint64(n))
 	}
-	if *e.meta() = ch.Meta; ch.Use != (engine.Use{}) {
-		*e.use() = ch.Use
+	if *e.meta() = ch.Meta; ch.Use != 0 {
+		e.setUse(ch.Use)
 	}
 }
 

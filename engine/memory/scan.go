@@ -32,7 +32,7 @@ func (s *shard) scanTable(t table, bits uint, from uint64, sc *engine.Scan) bool
 		if k.Hash < from {
 			continue
 		}
-		found := engine.Entry{Found: true, Meta: *e.meta(), Use: *e.use()}
+		found := engine.Entry{Found: true, Meta: *e.meta(), Use: e.use()}
 		if sc.Values {
 			found.Value = e.value()
 		}

@@ -80,9 +80,9 @@ func (s *shard) read(at location, mode engine.Mode, touch engine.Toucher, to *en
 		return
 	}
 	e := s.heap.entry(at.ref)
-	to.Found, to.Meta, to.Use, to.Ref = true, *e.meta(), *e.use(), uint32(at.ref)
+	to.Found, to.Meta, to.Use, to.Ref = true, *e.meta(), e.use(), uint32(at.ref)
 	if touch != nil {
-		*e.use() = touch.Touch(*e.use())
+		e.setUse(touch.Touch(to.Use))
 	}
 	if mode != engine.MetaOnly {
 		to.Value = e.value()
@@ -148,8 +148,8 @@ func (s *shard) overwrite(r ref, ch *engine.Change) {
 // replace replaces the key's object with the staged object r.
 func (s *shard) replace(at location, r ref) {
 	now, old := s.heap.entry(r), s.heap.entry(at.ref)
-	if s.live += now.live() - old.live(); *now.use() == (engine.Use{}) {
-		*now.use() = *old.use()
+	if s.live += now.live() - old.live(); now.use() == 0 {
+		now.setUse(old.use())
 	}
 	t := s.heap.table(at.link)
 	t[at.pos] = newCell(t[at.pos].hash(), r)

@@ -64,10 +64,12 @@ func (t *Txn) Decide(e *engine.Txn) {
 		return
 	}
 	t.heads, t.counted = t.heads[:0], true
+	paged := len(t.pages.all) > 0
 	for i := range t.vals {
 		t.save(i, &e.Old[i], &e.New[i])
+		paged = paged || hasPages(e.Old[i].Meta) || hasPages(e.New[i].Meta)
 	}
-	if !t.savePages(e) {
+	if paged && !t.savePages(e) {
 		t.fail()
 		t.rerun = true
 	}
@@ -159,7 +161,7 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
 	switch {
 	case v.found && v.changed:
-		if t.put(v, k, c); v.use != (engine.Use{}) {
+		if t.put(v, k, c); v.use != 0 {
 			c.Use = v.use
 		} else if !old.Found || lapsed {
 			c.Use = s.policy.Load().Fresh(t.now)

@@ -16,7 +16,7 @@ func (s *Store) SetPolicy(p eviction.Policy) { s.policy.Store(&p) }
 
 // known returns the Use of an entry for what the engine has.
 func (s *Store) known(u engine.Use) eviction.Use {
-	if u == (engine.Use{}) {
+	if u == 0 {
 		return s.policy.Load().Fresh(s.opened)
 	}
 	return u
