@@ -150,10 +150,11 @@ func TestParseFile(t *testing.T) {
 		}
 	}
 	for data, want := range map[string]string{
-		"user a\nuser a":       "f:2: Duplicate user 'a' found",
-		"\nusers a":            "f:2: a line should start with the word user, followed by a name",
-		"user a +nosuch":       "f:1: Error in applying operation '+nosuch': Unknown command or category name in ACL",
-		"user a secret\nuser ": "f:1: Syntax error. f:2: a line should start with the word user, followed by a name",
+		"user a\nuser a": "f:2: Duplicate user 'a' found",
+		"\nusers a":      "f:2: a line should start with the word user, followed by a name",
+		"user a +nosuch": "f:1: Error in applying operation '+nosuch': Unknown command or category name in ACL",
+		"user a secret\nuser ": "f:1: word 3 is not a valid rule: Syntax error. f:2: a line should start with the word user, " +
+			"followed by a name",
 	} {
 		if _, err := catalog.ParseFile("f", []byte(data), false); fmt.Sprint(err) != want {
 			t.Errorf("%q: %v, want %s", data, err, want)

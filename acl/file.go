@@ -3,6 +3,7 @@ package acl
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rldb/rldb/textfile"
@@ -54,7 +55,8 @@ func (c *Catalog) parseLine(all []string, allChannels bool) (*User, error) {
 		if strings.ContainsAny(e.Rule[:1], "+-~%&") {
 			return nil, fmt.Errorf("Error in applying operation '%.128s': %w", e.Rule, e.Err)
 		}
-		return nil, e.Err // the rule may be a password
+		first, _, _ := strings.Cut(e.Rule, " ") // it may be a password, so only its place is shown
+		return nil, fmt.Errorf("word %d is not a valid rule: %w", 3+slices.Index(all[2:], first), e.Err)
 	}
 	return u, err
 }

@@ -82,7 +82,9 @@ func (s *Server) loadUsers(share bool) (acl.Changes, error) {
 		return nil, err
 	}
 	if !slices.ContainsFunc(all, func(u *acl.User) bool { return u.Name == acl.Default }) {
-		all = append(all, x.catalog.DefaultUser(set.RequirePass))
+		if all = append(all, x.catalog.DefaultUser(set.RequirePass)); set.RequirePass == "" {
+			s.log.Warn("the ACL file has no default user, so every client may do everything without a password", "file", x.fileName)
+		}
 	}
 	return x.Replace(all, share)
 }
