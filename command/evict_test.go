@@ -110,7 +110,7 @@ func TestEvictionOfCollections(t *testing.T) {
 // TestNothingToEvict checks that writes are refused while no key may go, and accepted again when one may.
 func TestNothingToEvict(t *testing.T) {
 	n, p := startCache(t)
-	p.do("SET large " + strings.Repeat(kilobyte, 500))
+	p.do("SETRANGE large 500000 v") // a large argument would count too, for a moment
 	n.limit("volatile-lru", -300_000)
 	p.play([]exchange{{"SET k v", "-" + errOOM + "\r\n"}, {"EXPIRE large 100", ":1\r\n"}})
 	eventually(t, "there is room", func() bool { return p.do("SET k v") == "+OK\r\n" })

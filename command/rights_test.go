@@ -59,3 +59,17 @@ func TestRightsChange(t *testing.T) {
 		t.Errorf("before the connections were closed: %q", rest)
 	}
 }
+
+// TestKeepUsers checks that saved users win over the settings, but never open a node that has a password.
+func TestKeepUsers(t *testing.T) {
+	for saved, starts := range map[string]bool{
+		"5 user default on >new ~* +@all\n": true, "5 user default on nopass ~* +@all\n": false, "5 user default +nosuch\n": false,
+	} {
+		n := startAdminNode(t, func(s *Settings) { s.RequirePass = "old" })
+		if err := n.srv.KeepUsers(&memoryFile{data: []byte(saved)}); (err == nil) != starts {
+			t.Errorf("%q: %v", saved, err)
+		} else if starts && n.dial(2).do("AUTH", "new") != okReply {
+			t.Errorf("%q: the password is not accepted", saved)
+		}
+	}
+}

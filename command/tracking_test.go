@@ -93,3 +93,18 @@ func TestTrackingNeverStale(t *testing.T) {
 		writer.want(okReply)
 	}
 }
+
+// TestTrackingFollowsSlots checks that clients drop their values when the node's slots change, and only then.
+func TestTrackingFollowsSlots(t *testing.T) {
+	n, _ := startMember(t)
+	c := n.dial(3)
+	c.do("CLIENT", "TRACKING", "ON")
+	n.srv.SetTopology(threeMembers(2, memberA))
+	if got := c.do("PING"); got != "+PONG\r\n" {
+		t.Errorf("with the same slots: %q", got)
+	}
+	n.srv.SetTopology(threeMembers(3, memberA, func(o *TopologyOptions) { o.Owns = func(uint16) bool { return true } }))
+	if got := c.do("PING"); got != ">2\r\n$10\r\ninvalidate\r\n_\r\n" {
+		t.Errorf("with other slots: %q", got)
+	}
+}

@@ -179,6 +179,9 @@ func TestClientMemory(t *testing.T) {
 		go fmt.Fprintf(nc, "*2\r\n$4\r\necho\r\n$500000000\r\n%s", strings.Repeat("v", (i+1)<<20))
 	}
 	until(t, "some are closed", func() bool { return srv.Counters().Accepted == 21 && srv.Connected() < 15 })
+	if evicted := srv.Counters().Evicted; evicted == 0 {
+		t.Error("no closed client was counted")
+	}
 	if m := srv.ClientMemory(); m > 2*lim.ClientMemory {
 		t.Errorf("clients use %d bytes", m)
 	}
