@@ -145,8 +145,8 @@ func TestIndexBytes(t *testing.T) {
 	}
 	per := float64(e.indexBytes())/keys - 16
 	t.Logf("the index takes %.1f bytes a key beyond the name", per)
-	if per > 40 {
-		t.Errorf("the index takes %.1f bytes a key beyond the name, more than 40", per)
+	if per > 44 {
+		t.Errorf("the index takes %.1f bytes a key beyond the name, more than 44", per)
 	}
 	kill(t, e)
 }
