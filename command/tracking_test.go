@@ -98,6 +98,7 @@ func TestTrackingNeverStale(t *testing.T) {
 func TestTrackingFollowsSlots(t *testing.T) {
 	n, _ := startMember(t)
 	c := n.dial(3)
+	c.do("HELLO", "3")
 	c.do("CLIENT", "TRACKING", "ON")
 	n.srv.SetTopology(threeMembers(2, memberA))
 	if got := c.do("PING"); got != "+PONG\r\n" {
