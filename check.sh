@@ -51,6 +51,9 @@ install_missing() {
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
 }
 
+# These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
+simulated='./collection ./membership/change ./replication/coordinator ./replication/repair ./sim'
+
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
   renice -n 19 -p $BASHPID >/dev/null
@@ -64,6 +67,9 @@ background_checks() {
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
   go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./replication/quorum ./ring
+  step "simulations and pure packages, with the race detector"
+  # shellcheck disable=SC2086
+  CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m $simulated
   step "commands with a slow engine"
   RLDB_TEST_ENGINE=slow go test -vet=off -timeout 30m ./command
   step "commands with a coordinator"
@@ -93,7 +99,8 @@ background=$!
 set +m
 step "tests, with the race detector"
 # The quorums run in one goroutine each, so the race detector only makes them slow.
-packages=$(go list ./... | grep -v '/integration$' | { [ -n "$short" ] && grep -v '/replication/quorum$' || cat; })
+# shellcheck disable=SC2086
+packages=$(go list ./... | grep -vxF "$(go list ./integration $simulated ${short:+./replication/quorum})")
 # Two tests measure memory and disk space, for which they run without the race detector below.
 # shellcheck disable=SC2086
 CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip '^(TestIndexBytes|TestDiskUse)$' $packages
