@@ -52,7 +52,7 @@ install_missing() {
 }
 
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
-simulated='./collection ./membership/change ./replication/coordinator ./replication/repair ./sim'
+simulated='./collection ./membership/change ./replication/coordinator ./replication/repair ./replication/replica ./sim'
 
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {

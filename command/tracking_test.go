@@ -97,7 +97,7 @@ func TestTrackingNeverStale(t *testing.T) {
 // TestTrackingFollowsSlots checks that clients drop their values when the node's slots change, and only then.
 func TestTrackingFollowsSlots(t *testing.T) {
 	n, _ := startMember(t)
-	c := n.dial(3)
+	c := n.dial(2)
 	c.do("HELLO", "3")
 	c.do("CLIENT", "TRACKING", "ON")
 	n.srv.SetTopology(threeMembers(2, memberA))
