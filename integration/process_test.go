@@ -183,7 +183,7 @@ func exitProblems(exit error, log string) []string {
 // and would be settings of a node there.
 func childEnv() []string {
 	env := slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, "RLDB_") })
-	return append(env, "GORACE=halt_on_error=1 exitcode=66")
+	return append(env, "GORACE=halt_on_error=1 exitcode=66 atexit_sleep_ms=0") // by default each exit takes a second
 }
 
 // commandTimeout is for a program that a test runs to its end. Docker may build an image meanwhile.
