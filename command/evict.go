@@ -28,7 +28,7 @@ type evictor struct {
 	stop  context.CancelFunc
 	ended sync.WaitGroup
 
-	busy    atomic.Bool // whoever sets it may use the fields below
+	busy    atomic.Bool // the goroutine that sets it may use the fields below
 	policy  eviction.Policy
 	sampler *replica.Sampler
 	pool    eviction.Pool

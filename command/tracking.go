@@ -8,7 +8,7 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// Clients that cache values are told when these change: see CLIENT TRACKING. A key is remembered before it is
+// Clients that cache values get a message when these change: see CLIENT TRACKING. A key is remembered before it is
 // read, and the message is sent after the change is visible. So a client that has read an old value always gets
 // a message. The message follows the reply with that value: see resp.Session.KeepOrder.
 //

@@ -60,7 +60,7 @@ func TestClusterFeatures(t *testing.T) {
 	t.Run("users", func(t *testing.T) { testClusterUsers(t, c) })
 }
 
-// testClusterTracking: a client is told of a write, whichever node has carried it out.
+// testClusterTracking: a client gets a message for a write, whichever node has carried it out.
 func testClusterTracking(t *testing.T, c *testCluster) {
 	for _, n := range c.nodes {
 		for _, writer := range c.nodes {
