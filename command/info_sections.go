@@ -81,7 +81,7 @@ func (w *infoWriter) clients() {
 	w.Field("client_recent_max_output_buffer", out)
 	w.Field("blocked_clients", s.waits.count()+s.pause.suspended())
 	tracking, _, _, _ := s.tracking.counts()
-	w.Both("tracking_clients", tracking, "rldb_tracking_clients", "Clients that are told when keys change.")
+	w.Both("tracking_clients", tracking, "rldb_tracking_clients", "Clients that use CLIENT TRACKING.")
 	w.lines("clients_in_timeout_table:0")
 }
 
