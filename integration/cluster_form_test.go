@@ -64,7 +64,7 @@ func TestClusterAtOnce(t *testing.T) {
 	checkMembers("a restart of one node")
 
 	node.stop()
-	node.port = clusterPort(t)
+	node.port = freePort(t)
 	node.start()
 	checkMembers("a restart at another address")
 

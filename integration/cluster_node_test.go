@@ -2,7 +2,6 @@ package integration
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os/exec"
 	"path/filepath"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 )
@@ -35,7 +33,7 @@ func newClusterNode(t testing.TB, name string, o clusterOptions) *clusterNode {
 	t.Helper()
 	skipIfRedis(t)
 	n := &clusterNode{
-		t: t, name: name, host: "127.0.0.1", port: clusterPort(t),
+		t: t, name: name, host: "127.0.0.1", port: freePort(t),
 		dir: filepath.Join(t.TempDir(), name), flags: o.args(),
 	}
 	if o.ownClocks {
@@ -354,36 +352,3 @@ func (n *clusterNode) waitPrinted(commands, want string) {
 	})
 }
 
-// reservedPorts are the ports that clusterPort has returned or tried. A node that does not run keeps its port.
-var reservedPorts sync.Map
-
-// clusterPort returns a free port P for a node of a cluster, of which P+10000 and P+20000 are free, too: they are the
-// node's ports for other members. It is below the ports that the system gives to clients, so that no client takes it
-// while the node is down.
-func clusterPort(t testing.TB) int {
-	t.Helper()
-	for range 1000 {
-		port := 3000 + rand.IntN(7000)
-		if _, taken := reservedPorts.LoadOrStore(port, true); !taken && portsFree(port) {
-			return port
-		}
-	}
-	t.Fatal("found no free port in 1000 tries")
-	return 0
-}
-
-func portsFree(port int) bool {
-	for _, p := range []int{port, port + 10000, port + 20000} {
-		l, err := net.Listen("tcp", localAddr(p))
-		if err != nil {
-			return false
-		}
-		l.Close()
-	}
-	u, err := net.ListenPacket("udp", localAddr(port+20000))
-	if err != nil {
-		return false
-	}
-	u.Close()
-	return true
-}

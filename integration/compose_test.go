@@ -37,7 +37,7 @@ func newCompose(t *testing.T) *compose {
 	d.env = append(childEnv(), "RLDB_CONTEXT="+dir, "RLDB_DOCKERFILE=Dockerfile.prebuilt", "RLDB_IMAGE="+d.project,
 		"DOCKER_BUILDKIT=0", "COMPOSE_DOCKER_CLI_BUILD=0")
 	for i := range 5 {
-		n := &clusterNode{t: t, name: fmt.Sprintf("node%d", i+1), host: "127.0.0.1", port: clusterPort(t)}
+		n := &clusterNode{t: t, name: fmt.Sprintf("node%d", i+1), host: "127.0.0.1", port: freePort(t)}
 		d.nodes = append(d.nodes, n)
 		d.env = append(d.env, fmt.Sprintf("RLDB_PORT_%d=%d", i+1, n.port))
 	}

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -209,13 +211,38 @@ func skipIfRedis(t testing.TB) {
 	}
 }
 
-// freePort returns a port that nothing listened on a moment ago.
+// reservedPorts are the ports that freePort has returned or tried. A node that does not run keeps its port.
+var reservedPorts sync.Map
+
+// freePort returns a free port P, of which P+10000 and P+20000 are free, too: a member of a cluster uses them for the
+// other members. All three are below the ports that the system gives to clients, so that no client takes them while a
+// node is down.
 func freePort(t testing.TB) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+	for range 1000 {
+		port := 3000 + rand.IntN(7000)
+		if _, taken := reservedPorts.LoadOrStore(port, true); !taken && portsFree(port) {
+			return port
+		}
+	}
+	t.Fatal("found no free port in 1000 tries")
+	return 0
+}
+
+func portsFree(port int) bool {
+	for _, p := range []int{port, port + 10000, port + 20000} {
+		l, err := net.Listen("tcp", localAddr(p))
+		if err != nil {
+			return false
+		}
+		l.Close()
+	}
+	u, err := net.ListenPacket("udp", localAddr(port+20000))
+	if err != nil {
+		return false
+	}
+	u.Close()
+	return true
 }
 
 func localAddr(port int) string { return fmt.Sprint("127.0.0.1:", port) }

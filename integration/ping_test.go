@@ -48,7 +48,7 @@ func TestPing(t *testing.T) {
 // TestPortInUse: a node whose port is in use says which setting chooses another.
 func TestPortInUse(t *testing.T) {
 	skipIfRedis(t)
-	port := clusterPort(t)
+	port := freePort(t)
 	l, err := net.Listen("tcp", localAddr(port))
 	must(t, err)
 	defer l.Close()

@@ -49,7 +49,7 @@ func TestTLSRenewal(t *testing.T) {
 	files := secret{t.TempDir()}
 	files.put(t, 1, map[string]string{"tls.crt": a.path("first", "crt"), "tls.key": a.path("first", "key")})
 	cert, key := filepath.Join(files.dir, "tls.crt"), filepath.Join(files.dir, "tls.key")
-	port := clusterPort(t)
+	port := freePort(t)
 	p := startNode(t, nodeOptions{
 		tlsPort: port, tlsCert: cert, tlsKey: key, tlsCA: a.path("ca", "crt"), tlsClients: "yes",
 		flags: []string{

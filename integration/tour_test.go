@@ -81,7 +81,7 @@ func newTour(t *testing.T) *tour {
 	c := &tour{t: t, dir: t.TempDir(), path: t.TempDir(), ports: map[string]string{}}
 	var replace []string
 	for _, port := range []string{"4001", "4002", "4003", "4004", "5001", "5002", "5003"} {
-		c.ports[port] = fmt.Sprint(clusterPort(t))
+		c.ports[port] = fmt.Sprint(freePort(t))
 		replace = append(replace, port, c.ports[port])
 	}
 	c.replace = strings.NewReplacer(replace...)
