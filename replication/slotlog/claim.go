@@ -1,0 +1,89 @@
+package slotlog
+
+import "github.com/rldb/rldb/record"
+
+// Actors in version vectors that are no process.
+const (
+	// Mover removes the values from a plain record that the log has taken.
+	Mover = 1
+	// Shown is the writer of a logged string when it is shown beside plain values.
+	Shown = 2
+)
+
+// Claim is an entry of the log for a key of database 0. It says that the key is logged even if it has no value there.
+// An owner that has a claim, or a logged value, says so whenever it reads or writes the key's plain record.
+//
+// A plain string enters the log in two writes. The first stores a claim that is Moving. When a quorum has it, and
+// holds no plain write that the claim has not seen, no plain write can succeed unnoticed any more. The second write
+// stores the value and settles the claim. Only then is the value removed from the plain record.
+type Claim struct {
+	Moving bool
+	Value  *record.Value    // that the key gets when the claim is settled; nil: it stays as it is
+	Rest   record.Versioned // the plain record from then on
+}
+
+// Plan returns the moving claim that follows c, given the key's plain record. The zero Claim stands for none. next
+// returns a new time above floor.
+func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.HLC) record.HLC) Claim {
+	to := Claim{Moving: true, Value: c.Value, Rest: record.Merge(plain, &c.Rest)}
+	if v := c.Value; v != nil && overwritten(plain, v.Dot) {
+		to.Value = nil
+	}
+	if len(to.Rest.Values) == 0 {
+		return to
+	}
+	v := to.Rest.Values[0]
+	if c.Rest.Vector.Has(v.Dot) || to.Value != nil && to.Value.Dot.Compare(v.Dot) > 0 {
+		return to
+	}
+	siblings := to.Rest.Values[1:]
+	to.Value, to.Rest = &v, to.Rest.Delete(record.Dot{Actor: Mover, HLC: next(to.Rest.Vector.Max())})
+	if !v.Expired(now) { // otherwise they are hidden for good
+		to.Rest.Values = siblings
+	}
+	return to
+}
+
+// overwritten reports whether a plain write, and not the log, has removed a value from a record.
+func overwritten(w *record.Versioned, d record.Dot) bool {
+	for i := range w.Values {
+		if w.Values[i].Dot == d {
+			return false
+		}
+	}
+	return w.Vector.Has(d) && w.Vector.At(Mover) <= d.HLC
+}
+
+// Append appends the encoding of c: a byte that is 1 if it is moving, and its value and the rest, each as a record
+// after its length, which is 0 if there is none.
+func (c *Claim) Append(b []byte) []byte {
+	var value record.Versioned
+	if c.Value != nil {
+		value = record.Versioned{Vector: record.Vector{c.Value.Dot}, Values: []record.Value{*c.Value}}
+	}
+	b = appendFlags(b, c.Moving)
+	for _, w := range []*record.Versioned{&value, &c.Rest} {
+		var encoded []byte
+		if !w.IsZero() {
+			encoded = w.Append(nil)
+		}
+		b = AppendBytes(b, encoded)
+	}
+	return b
+}
+
+// DecodeClaim decodes a claim. Its values are parts of b.
+func DecodeClaim(b []byte) (c Claim, err error) {
+	r := NewReader(b)
+	r.flags(&c.Moving)
+	var value record.Versioned
+	for _, w := range []*record.Versioned{&value, &c.Rest} {
+		if encoded := r.Bytes(); len(encoded) > 0 && (w.Decode(encoded) != nil || w.Verify() != nil) {
+			return Claim{}, ErrFormat
+		}
+	}
+	if len(value.Values) > 0 {
+		c.Value = &value.Values[0]
+	}
+	return c, r.End()
+}

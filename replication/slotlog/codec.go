@@ -1,0 +1,146 @@
+package slotlog
+
+import (
+	"encoding/binary"
+	"errors"
+)
+
+// ErrFormat is the error for bytes that are no encoding of what was expected.
+var ErrFormat = errors.New("slotlog: malformed data")
+
+// Reader decodes the parts of a message. After the first mistake all methods return zero, and End returns an error.
+type Reader struct {
+	b   []byte
+	bad bool
+}
+
+// NewReader returns a Reader of b. The byte strings that it returns are parts of b.
+func NewReader(b []byte) Reader { return Reader{b: b} }
+
+// More reports whether bytes are left.
+func (r *Reader) More() bool { return len(r.b) > 0 }
+
+// End returns an error if there was a mistake, or if bytes are left.
+func (r *Reader) End() error {
+	if r.bad || r.More() {
+		return ErrFormat
+	}
+	return nil
+}
+
+// Err returns an error if there was a mistake.
+func (r *Reader) Err() error {
+	if r.bad {
+		return ErrFormat
+	}
+	return nil
+}
+
+func (r *Reader) fail() { r.b, r.bad = nil, true }
+
+// Number reads a uvarint.
+func (r *Reader) Number() uint64 {
+	n, size := binary.Uvarint(r.b)
+	if size <= 0 {
+		r.fail()
+		return 0
+	}
+	r.b = r.b[size:]
+	return n
+}
+
+// Below reads a uvarint that must be below a limit.
+func (r *Reader) Below(limit int) int {
+	n := r.Number()
+	if n >= uint64(limit) {
+		r.fail()
+		return 0
+	}
+	return int(n)
+}
+
+// Count reads the number of the following items, none of which is empty.
+func (r *Reader) Count() int { return r.Below(len(r.b)) }
+
+// Bytes reads a length and so many bytes.
+func (r *Reader) Bytes() []byte { return r.take(r.Count()) }
+
+func (r *Reader) take(n int) []byte {
+	if len(r.b) < n {
+		r.fail()
+		return nil
+	}
+	b := r.b[:n:n]
+	r.b = r.b[n:]
+	return b
+}
+
+// Fixed reads a little-endian number of 8 bytes.
+func (r *Reader) Fixed() uint64 {
+	if b := r.take(8); b != nil {
+		return binary.LittleEndian.Uint64(b)
+	}
+	return 0
+}
+
+// Words reads what AppendWords has written.
+func (r *Reader) Words() [][]byte {
+	words := make([][]byte, r.Count())
+	for i := range words {
+		words[i] = r.Bytes()
+	}
+	return words
+}
+
+func (r *Reader) flags(flags ...*bool) {
+	bits := r.Below(1 << len(flags))
+	for i, f := range flags {
+		*f = bits>>i&1 == 1
+	}
+}
+
+// AppendBytes appends the length of a byte string, and the string.
+func AppendBytes(b, s []byte) []byte { return append(binary.AppendUvarint(b, uint64(len(s))), s...) }
+
+// AppendWords appends the number of byte strings, and each with its length.
+func AppendWords(b []byte, words [][]byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(words)))
+	for _, w := range words {
+		b = AppendBytes(b, w)
+	}
+	return b
+}
+
+// appendFlags appends up to seven flags as one byte.
+func appendFlags(b []byte, flags ...bool) []byte {
+	var bits byte
+	for i, f := range flags {
+		if f {
+			bits |= 1 << i
+		}
+	}
+	return append(b, bits)
+}
+
+// Append appends the encoding of h: the term and the number of each version, as uvarints.
+func (h History) Append(b []byte) []byte {
+	for _, v := range h {
+		b = appendVersion(b, v)
+	}
+	return b
+}
+
+// DecodeHistory decodes a history.
+func DecodeHistory(b []byte) (h History, err error) {
+	r := NewReader(b)
+	for r.More() {
+		h = append(h, r.version())
+	}
+	return h, r.End()
+}
+
+func appendVersion(b []byte, v Version) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(v.Term)), v.N)
+}
+
+func (r *Reader) version() Version { return Version{Term(r.Number()), r.Number()} }

@@ -1,0 +1,85 @@
+package slotlog
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/record"
+)
+
+// TestEdits checks that a follower gets the leader's value, and that a small change is small.
+func TestEdits(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		text := func(least, most int) []byte {
+			return rapid.SliceOfN(rapid.ByteRange('a', 'c'), least, most).Draw(t, "text")
+		}
+		head, was, added := text(0, 30), slices.Repeat(text(0, 40), rapid.IntRange(1, 100).Draw(t, "times")), text(0, 20)
+		from := rapid.IntRange(0, len(was)).Draw(t, "from")
+		body := slices.Concat(was[:from], added, was[rapid.IntRange(from, len(was)).Draw(t, "to"):])
+		old, meta := slices.Concat(text(len(head), len(head)), was), [16]byte{1, 15: 2}
+
+		encoded := AppendChange(nil, 3, []byte("name"), &meta, old, head, body)
+		var c Change
+		r := NewReader(encoded)
+		r.Change(&c)
+		got, _, ok := c.Value(old, []byte("in use"))
+		if r.End() != nil || !ok || !bytes.Equal(got, slices.Concat(head, body)) || c.Size() != len(got) ||
+			c.Space != 3 || string(c.Name) != "name" || c.Meta != meta {
+			t.Fatalf("got %q, %v from %+v", got, ok, c)
+		}
+		if from >= header && len(encoded) > 256 {
+			t.Fatalf("the change has %d bytes", len(encoded))
+		}
+		if _, _, ok := c.Value(bytes.ToUpper(old), nil); ok && c.kept+c.trailing > 0 {
+			t.Fatal("the edit was applied to another value")
+		}
+	})
+}
+
+// FuzzDecoders checks that what is decoded stays the same when it is encoded and decoded again.
+func FuzzDecoders(f *testing.F) {
+	w, page := written(record.Versioned{}, 10, 100, "value"), bytes.Repeat([]byte("page"), 60)
+	f.Add((&Request{Kind: Finish, Slot: 9, Term: 7, Whole: true, Number: 2, Version: Version{7, 3}, Body: page}).Append(nil))
+	f.Add((&Answer{Status: Behind, State: State{Promised: 3, Lost: true}, Covered: true}).Append(nil))
+	f.Add((&Claim{Moving: true, Value: &w.Values[0], Rest: w}).Append(nil))
+	f.Add(History{{1, 2}, {3, 4}}.Append(nil))
+	f.Add(AppendChange(nil, 1, []byte("k"), new([16]byte), page, nil, append(page, 'x')))
+	f.Add(AppendRemoval(nil, 1, []byte("k")))
+	f.Add(AppendWords(nil, [][]byte{nil, page}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		stable(t, data, readAll((*Reader).Request), (*Request).Append)
+		stable(t, data, readAll((*Reader).Answer), (*Answer).Append)
+		stable(t, data, DecodeClaim, (*Claim).Append)
+		stable(t, data, DecodeHistory, (*History).Append)
+		stable(t, data, readAll(func(r *Reader, to *[][]byte) { *to = r.Words() }),
+			func(words *[][]byte, b []byte) []byte { return AppendWords(b, *words) })
+		if c, err := readAll((*Reader).Change)(data); err == nil {
+			if value, _, ok := c.Value(page, nil); ok && len(value) != c.Size() {
+				t.Errorf("a value of %d bytes has the size %d", len(value), c.Size())
+			}
+		}
+	})
+}
+
+func readAll[T any](read func(*Reader, *T)) func([]byte) (T, error) {
+	return func(data []byte) (x T, err error) {
+		r := NewReader(data)
+		read(&r, &x)
+		return x, r.End()
+	}
+}
+
+func stable[T any](t *testing.T, data []byte, decode func([]byte) (T, error), encode func(*T, []byte) []byte) {
+	x, err := decode(data)
+	if err != nil {
+		return
+	}
+	once := encode(&x, nil)
+	if y, err := decode(once); err != nil || !reflect.DeepEqual(encode(&y, nil), once) {
+		t.Errorf("%+v became %+v, %v", x, y, err)
+	}
+}

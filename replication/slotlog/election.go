@@ -1,0 +1,57 @@
+package slotlog
+
+import (
+	"slices"
+
+	"github.com/rldb/rldb/ring"
+)
+
+// Voter is an owner and its state of a slot.
+type Voter struct {
+	ID ring.ID
+	State
+}
+
+// Voters are the owners that have answered.
+type Voters []Voter
+
+// votes returns the votes of the voters whose state meets a condition.
+func (all Voters) votes(counts func(*Voter) bool) func(ring.ID) Vote {
+	return func(id ring.ID) Vote {
+		for i := range all {
+			if v := &all[i]; v.ID == id && counts(v) {
+				return v.Vote()
+			}
+		}
+		return None
+	}
+}
+
+func anybody(*Voter) bool { return true }
+
+// Whole reports whether all owners have answered.
+func (all Voters) Whole(o *Owners) bool {
+	vote := all.votes(anybody)
+	return !slices.ContainsFunc(o.All(), func(id ring.ID) bool { return vote(id) == None })
+}
+
+// Elect returns who can lead after the voters have promised a term to the first of them, the candidate. ok is false if
+// more promises are needed.
+//
+// The candidate leads if a quorum has no greater version than its own. Otherwise another voter has writes that the
+// candidate lacks. That voter must then ask for a term itself, so that nobody has to wait for a copy.
+func (all Voters) Elect(o *Owners) (leader ring.ID, ok bool) {
+	best := all[0]
+	if o.Enough(all.votes(best.covers)) {
+		return best.ID, true
+	}
+	for _, v := range all[1:] {
+		if best.Incomplete && !v.Incomplete || best.Incomplete == v.Incomplete && v.Version.Compare(best.Version) > 0 {
+			best = v
+		}
+	}
+	return best.ID, o.Enough(all.votes(best.covers)) || all.Whole(o)
+}
+
+// covers reports whether v has all committed writes that w has ever accepted.
+func (v Voter) covers(w *Voter) bool { return !v.Incomplete && v.Version.Compare(w.Version) >= 0 }
