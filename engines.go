@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/rldb/rldb/cluster"
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/bitcask"
@@ -12,16 +13,26 @@ import (
 	"github.com/rldb/rldb/engine/memory"
 )
 
-// openEngine opens the engine that the configuration names. A cluster refuses data that only a node that
-// stands alone can use.
+// openEngine opens the engine that the configuration names. Only strings of database 0 are stored alike by a node that
+// stands alone and by a member of a cluster, so each refuses what else the other has written.
 func openEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {
 	e, err := newEngine(cfg, log)
-	if u, ok := e.(engine.Upgrader); ok && cfg.Cluster && u.Upgraded() {
-		err = fmt.Errorf("%s has hashes, lists or other collections, or keys in databases other than 0, and a cluster holds "+
-			"only strings in database 0: start the node with --cluster no, or with an empty directory", cfg.Dir)
+	if u, ok := e.(engine.Upgrader); !ok || !u.Upgraded() {
+		return e, err
+	}
+	switch member, err := cluster.UsesLogs(cfg.Dir); {
+	case err != nil:
+		return nil, errors.Join(fmt.Errorf("the file cluster.logs in %s cannot be used: %w", cfg.Dir, err), e.Close())
+	case cfg.Cluster && !member:
+		err = fmt.Errorf("%s has hashes, lists or other collections, or keys in databases other than 0, as a node that "+
+			"stands alone stores them: start the node with --cluster no, or with an empty directory", cfg.Dir)
+		return nil, errors.Join(err, e.Close())
+	case !cfg.Cluster && member:
+		err = fmt.Errorf("%s has the logs of a member of a cluster: start the node with --cluster yes, or with an "+
+			"empty directory", cfg.Dir)
 		return nil, errors.Join(err, e.Close())
 	}
-	return e, err
+	return e, nil
 }
 
 func newEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {

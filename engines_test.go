@@ -30,7 +30,7 @@ func TestClusterRefusesData(t *testing.T) {
 		if err := use(false, func(x *engine.Txn) { x.Upgrade() }); err != nil {
 			t.Errorf("%s, after Upgrade: %v", name, err)
 		}
-		if err := use(true, nil); err == nil || !strings.Contains(err.Error(), "only strings in database 0") {
+		if err := use(true, nil); err == nil || !strings.Contains(err.Error(), "--cluster no") {
 			t.Errorf("%s: a cluster opens the directory, error %v", name, err)
 		}
 		if err := use(false, nil); err != nil {

@@ -19,7 +19,7 @@ var layers = map[string]struct{ may, why string }{
 	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics record
 		replication/peer replication/replica resp system`,
 		"main wires everything"},
-	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator
+	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/peer replication/repair replication/replica ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},
 	"system":     {"", "what the operating system gives does not depend on what it is for"},
@@ -37,14 +37,18 @@ var layers = map[string]struct{ may, why string }{
 	"command": {`acl collection engine eviction glob lua metrics record replication/coordinator replication/replica resp ring`,
 		"commands must not know wire bytes, peers or the configuration"},
 	"metrics": {"", "figures look the same wherever they come from"},
-	"replication": {`record replication/coordinator replication/quorum replication/remote replication/repair
+	"replication": {`engine record replication/coordinator replication/exact replication/quorum replication/remote replication/repair
 		replication/replica replication/task ring`,
 		"replication must not know sockets, the configuration or the member map"},
-	"replication/replica": {"clock collection engine eviction record ring", "a replica must not know quorums or commands"},
-	"replication/peer":    {"clock", "peers carry bytes and must not know what they mean"},
+	"replication/replica": {"clock collection engine eviction record replication/slotlog ring",
+		"a replica must not know quorums or commands"},
+	"replication/slotlog": {"record ring", "the rules of the log are pure"},
+	"replication/exact": {"engine record replication/replica replication/slotlog replication/task ring",
+		"the logs must not know sockets, plain quorums or commands"},
+	"replication/peer": {"clock", "peers carry bytes and must not know what they mean"},
 	"replication/quorum": {`record ring`,
 		"quorums decide: they must not know sockets, engines or the replica's code"},
-	"replication/coordinator": {`engine record replication/quorum replication/replica replication/task ring`,
+	"replication/coordinator": {`engine record replication/exact replication/quorum replication/replica replication/task ring`,
 		"a coordinator must not know sockets or bytes of frames"},
 	"replication/remote": {`engine record replication/coordinator replication/replica replication/task ring`,
 		"requests between nodes must not know sockets"},
@@ -65,8 +69,8 @@ var layers = map[string]struct{ may, why string }{
 	"engine/bitcask": {`engine engine/memory uring`,
 		"engines must not know what entries mean; bitcask's index is a memory engine of places"},
 	"engine/enginetest": {"engine", "engines must not know what entries mean"},
-	"sim": {`clock engine membership membership/change record replication replication/coordinator
-		replication/remote replication/repair replication/replica replication/task ring sim/coroutine`,
+	"sim": {`clock collection engine membership membership/change record replication replication/coordinator replication/exact
+		replication/remote replication/repair replication/replica replication/slotlog replication/task ring sim/coroutine`,
 		"a simulated node is what main makes of its parts, without sockets"},
 	"sim/coroutine":   {"replication/task", "tasks do not know what they do"},
 	"integration":     {"", "integration tests drive the real binary from outside"},
@@ -84,7 +88,7 @@ var only = map[string]string{
 	"github.com/hashicorp/memberlist":  "membership",
 	"github.com/cockroachdb/pebble/v2": "engine/lsm",
 	module + "/engine/memory": `. command replication replication/coordinator replication/remote replication/repair
-		replication/replica engine/bitcask`,
+		replication/replica replication/exact engine/bitcask`,
 	module + "/conf":                       ".",
 	"github.com/prometheus/client_golang/": "",
 	"github.com/yuin/gopher-lua":           "lua",

@@ -66,6 +66,7 @@ func settings(c *conf.Config) command.Settings {
 		SlowlogThan:      times(c.SlowlogLogSlowerThan, time.Microsecond),
 		SlowlogMax:       c.SlowlogMaxLen,
 		Nudge:            c.ClusterNudge,
+		Forward:          c.Forward,
 		SlotsReplicas:    c.SlotsReplicas,
 		LatencyThreshold: times(c.LatencyMonitorThreshold, time.Millisecond),
 		RedisVersion:     c.RedisVersion,

@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/replication"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/peer"
 )
 
@@ -57,6 +58,20 @@ func reportReplication(r *metrics.Report, s replication.Status, siblings int64, 
 	r.Counter("rldb_repair_records_pulled", p.Pulled, "Records that repair fetched.")
 	r.Counter("rldb_repair_records_pushed", p.Pushed, "Records that repair sent.")
 	r.Metric("rldb_repair_records_stuck_total", "Attempts to move a record that could not be moved.", p.Stuck)
+	reportLogs(r, s.Logs)
+}
+
+// reportLogs reports what the node does for exact commands.
+func reportLogs(r *metrics.Report, c exact.Counters) {
+	r.Gauge("rldb_logs_on", c.On, "1 once exact commands use the logs of the slots.")
+	r.Counter("rldb_log_commands", c.Commands, "Commands that this node has run as the leader of a slot.")
+	r.Counter("rldb_log_forwarded", c.Forwarded, "Commands that another node has run for this one.")
+	r.Counter("rldb_log_elections", c.Elections, "Times that this node has become the leader of a slot.")
+	r.Counter("rldb_log_reruns", c.Reruns, "Writes that ran again, as the next leader did not have them.")
+	r.Counter("rldb_log_keys_moved", c.Moved, "Keys that this node has moved to the log of their slot.")
+	r.Gauge("rldb_log_claims", c.Claims, "Entries that keep keys in the log for a while after a move or a deletion.")
+	r.Counter("rldb_log_copies", c.Copies, "Times that this node has compared a slot with a follower that was behind.")
+	r.Counter("rldb_log_copied_bytes", c.CopiedBytes, "Bytes of the digests and entries for that.")
 }
 
 // reportPeers reports the round-trip times to the members that answer.

@@ -68,6 +68,7 @@ const (
 	messageView    = 2
 	messageUsers   = 3 // see users.go
 	messageScores  = 4 // see scores.go
+	messageWake    = 5 // a database and the name of a key
 )
 
 var errMessage = errors.New("malformed message")
@@ -93,6 +94,9 @@ func (n *Node) Handle(from peer.ID, born time.Duration, request []byte, answer f
 		n.asking.Go(func() { answer(nil, n.takeUsers(ring.ID(from), changes)) })
 	case len(request) > 0 && request[0] == messageScores:
 		answer(answerScores(request[1:], n.commands.Score))
+	case len(request) > 1 && request[0] == messageWake:
+		n.commands.Wake(request[1], request[2:])
+		answer(nil, nil)
 	default:
 		answer(nil, errMessage)
 	}
@@ -135,6 +139,11 @@ func (n *Node) Tell(f command.Follower) {
 	for _, id := range n.others() {
 		n.pool.Start(peer.ID(id), 0, request, func([]byte, error) {})
 	}
+}
+
+// Wake implements command.Cluster. It does not retry, because the member asks again by itself.
+func (n *Node) Wake(member ring.ID, database uint8, name []byte) {
+	n.pool.Start(peer.ID(member), 0, append([]byte{messageWake, database}, name...), func([]byte, error) {})
 }
 
 func (n *Node) Publish(channel, message []byte) {

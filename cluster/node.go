@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/command"
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/membership"
 	"github.com/rldb/rldb/replication"
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/peer"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/ring"
@@ -107,16 +109,35 @@ func (n *Node) openReplication() (err error) {
 	if n.complete, complete, err = openCompleteness(n.o.Dir, n.o.Durable, n.o.Synced); err != nil {
 		return err
 	}
-	now, q := n.o.Store.Time(), n.o.Quorum
+	now, q, marks := n.o.Store.Time(), n.o.Quorum, system.File(filepath.Join(n.o.Dir, "cluster.marks"))
+	marked, _ := marks.Load() // repair reports the error
+	logs := &replication.Logs{
+		// An operator removes the marks from copies of directories that were taken at different times.
+		Keeper: logsFile(n.o.Dir), Upgraded: marked != nil, Lost: !complete || marked == nil,
+		Serve: func(b *coordinator.Batch, words [][]byte, done func([][]byte, engine.Position, error)) {
+			n.commands.Serve(b, words, done)
+		},
+	}
 	n.replication = replication.New(replication.Options{
 		Store: n.o.Store, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
-		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: system.File(filepath.Join(n.o.Dir, "cluster.marks")),
+		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: marks, Logs: logs,
 		RepairRate: n.o.RepairRate, RebalanceRate: n.o.RebalanceRate, Quiet: n.o.Quiet,
 		Publish: func(channel, message []byte) { n.commands.Deliver(channel, message) },
 		Observe: n.observer(), Progress: n.tellProgress, Ages: now.Steady().Now, Wall: now.Milli, Log: n.log,
 	})
 	n.complete.lost = n.replication.Lost
 	return n.complete.update()
+}
+
+func logsFile(dir string) system.File { return system.File(filepath.Join(dir, "cluster.logs")) }
+
+// UsesLogs reports whether a data directory is that of a member which may have more than plain strings.
+func UsesLogs(dir string) (bool, error) {
+	b, err := logsFile(dir).Load()
+	if err != nil {
+		return false, err
+	}
+	return exact.Used(b)
 }
 
 // Coordinator executes commands on the copies of keys.

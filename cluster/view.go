@@ -124,6 +124,12 @@ func replicationView(v *membership.View) *replication.View {
 	out := &replication.View{
 		Cluster: v.Cluster, Self: v.Self, Decision: v.Decision, Ring: v.Ring, Second: v.Second, Moving: v.Moving,
 		Followed: v.Followed, Alone: v.Alone(), Gone: v.Gone,
+		Primary: func(slot uint16) (id ring.ID) {
+			if i := v.PrimaryIndex(slot); i >= 0 {
+				id = v.Members[i].ID
+			}
+			return id
+		},
 	}
 	for _, m := range v.Members {
 		out.Members = append(out.Members, replication.Member{ID: m.ID, Draining: m.Draining})

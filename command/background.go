@@ -43,6 +43,16 @@ func (b *background) start(job func()) {
 	})
 }
 
+// spawn runs a job that others of them may be waiting for, whatever the limit. It returns false after the end.
+func (b *background) spawn(job func()) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.ended.Load() {
+		b.wg.Go(job)
+	}
+	return !b.ended.Load()
+}
+
 // next returns the next job for a goroutine, or nil if the goroutine should end.
 func (b *background) next() func() {
 	b.mu.Lock()
@@ -61,7 +71,9 @@ func (b *background) next() func() {
 // Wait waits for all started transactions and background commands. Those that only read stop early.
 // It must be called after the last client was disconnected and before the store is closed.
 func (s *Server) Wait() {
+	s.background.mu.Lock()
 	s.background.ended.Store(true)
+	s.background.mu.Unlock()
 	s.changes.halt()
 	s.evictor.close()
 	s.starting.end()
@@ -84,7 +96,7 @@ func (s *Server) large() bool { return s.store.Keys() > manyKeys }
 // job writes the reply to w, or returns an error for the reply. With wait = true, its changes must
 // be committed when it returns.
 func (c *call) runJob(small bool, job job) {
-	if c.inScript() { // it runs in the background itself
+	if c.inScript() || c.served != nil { // it runs in the background itself
 		if err := job(c.w, true); err != nil {
 			c.failInstead(0, storeError(err))
 		}

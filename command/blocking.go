@@ -106,6 +106,10 @@ func (c *call) wait(f waitFor) {
 		c.woken.idle = true
 	case c.inExec:
 		c.w.NullArray()
+	case c.served != nil: // the client waits at its own node
+		copied := f
+		_, copied.args = copyWords(nil, nil, f.args)
+		c.served.waits = &copied
 	default:
 		c.blocked = &waiting{cl: c.cl, row: c.row, timedOut: (*resp.Writer).NullArray, again: c.repeatable(f)}
 		c.srv.waits.join(c.blocked)

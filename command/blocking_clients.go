@@ -17,11 +17,13 @@ type waits struct {
 	awaited atomic.Int32 // number of queues
 	wakers  sync.Pool    // of *waker
 	stats   *stats       // counts the errors that end waits
+	poll    func()       // see Server.poll; nil on a standalone node
 
 	mu      sync.Mutex // guards the fields below
 	of      map[int64]*waiting
 	queues  map[place]*queue
-	blocked int // the number of clients in of whose later is set
+	polling bool // a poll is due or running
+	blocked int  // the number of clients in of whose later is set
 }
 
 // waiting is a blocked client. The lock of waits guards its fields.
@@ -50,6 +52,8 @@ type repeated struct {
 	// meanwhile where it waits, missed notes the place.
 	running bool
 	missed  []place
+	// trying says that it runs in a cluster. A wait that is to end meanwhile is overdue, and ends afterwards.
+	trying, overdue, unblocked bool
 }
 
 // place is where clients wait: under a key, for one type of collection.
@@ -65,6 +69,7 @@ func placeAt(k *engine.Key, kind record.Type) place { return place{k.Space, stri
 type queue struct {
 	at place
 	list.List
+	watchers []waitingNode
 }
 
 // turn is the place of a client in a queue.
@@ -81,7 +86,7 @@ func (w *waits) join(x *waiting) {
 		return
 	}
 	if w.of == nil {
-		w.of, w.queues = map[int64]*waiting{}, map[place]*queue{}
+		w.of = map[int64]*waiting{}
 	}
 	w.of[x.cl.s.ID()] = x
 	if a := x.again; a != nil {
@@ -92,13 +97,37 @@ func (w *waits) join(x *waiting) {
 	}
 }
 
-func (w *waits) enqueue(x *waiting, at place) {
+// queueAt returns the queue at a place, which it creates if there is none. The caller must hold mu.
+func (w *waits) queueAt(at place) *queue {
 	q := w.queues[at]
 	if q == nil {
-		q = &queue{at: at}
+		if q = (&queue{at: at}); w.queues == nil {
+			w.queues = map[place]*queue{}
+		}
 		w.queues[at] = q
 		w.awaited.Add(1)
+		w.startPolling()
 	}
+	return q
+}
+
+// release removes a queue if nobody waits in it. The caller must hold mu.
+func (w *waits) release(q *queue) {
+	if q.Len() == 0 && len(q.watchers) == 0 {
+		delete(w.queues, q.at)
+		w.awaited.Add(-1)
+	}
+}
+
+// has reports whether a client still waits.
+func (w *waits) has(x *waiting) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.of[x.cl.s.ID()] == x
+}
+
+func (w *waits) enqueue(x *waiting, at place) {
+	q := w.queueAt(at)
 	if last := q.Back(); last == nil || last.Value != x { // otherwise the command names the key twice
 		x.again.in = append(x.again.in, turn{q, q.PushBack(x)})
 	}
@@ -154,7 +183,13 @@ func (w *waits) unblock(id int64, failed bool) bool {
 // end replies to a blocked client. It returns false if the client was already answered or has
 // disconnected.
 func (w *waits) end(x *waiting, failed bool) bool {
-	if !w.take(x) {
+	w.mu.Lock()
+	if a := x.again; a != nil && a.trying && w.of[x.cl.s.ID()] == x {
+		a.overdue, a.unblocked = true, failed
+		w.mu.Unlock()
+		return true
+	}
+	if !w.takeLocked(x) {
 		return false
 	}
 	if failed {
@@ -170,6 +205,11 @@ func (w *waits) end(x *waiting, failed bool) bool {
 // take removes a client. Only the caller that gets true may reply to it.
 func (w *waits) take(x *waiting) bool {
 	w.mu.Lock()
+	return w.takeLocked(x)
+}
+
+// takeLocked is take for callers that hold mu, which it releases.
+func (w *waits) takeLocked(x *waiting) bool {
 	there := w.of[x.cl.s.ID()] == x
 	if there {
 		w.remove(x)
@@ -197,10 +237,8 @@ func (w *waits) remove(x *waiting) {
 		return
 	}
 	for _, t := range x.again.in {
-		if t.q.Remove(t.e); t.q.Len() == 0 {
-			delete(w.queues, t.q.at)
-			w.awaited.Add(-1)
-		}
+		t.q.Remove(t.e)
+		w.release(t.q)
 	}
 }
 

@@ -21,7 +21,7 @@ type blockingNode struct {
 // onBothPaths runs a test on a node whose engine does everything at once, and on one whose engine has to wait for a
 // disk.
 func onBothPaths(t *testing.T, test func(t *testing.T, n *blockingNode)) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	run := func(name string, n func(t *testing.T) *genericNode) {
 		t.Run(name, func(t *testing.T) {
 			node := n(t)
@@ -214,7 +214,7 @@ func TestTimeoutsInSeconds(t *testing.T) {
 		notNumber = "-ERR timeout is not a float or out of range"
 		negative  = "-ERR timeout is negative"
 	)
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := newGenericNode(t, 2)
 	c := dialGeneric(t, n.addr)
 	c.do("RPUSH", "k", "a")
@@ -300,7 +300,7 @@ func TestPushesWhileClientsBlock(t *testing.T) {
 }
 
 func TestBlockedClientsInReports(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := startNode(t)
 	p, other := n.dial(), n.dial()
 	id := p.number()
@@ -316,7 +316,7 @@ func TestBlockedClientsInReports(t *testing.T) {
 }
 
 func TestBlockedClientsInInfo(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := startAdminNode(t)
 	c := n.dial(2)
 	n.dial(2).send("BLPOP", "k", "0")
@@ -327,7 +327,7 @@ func TestBlockedClientsInInfo(t *testing.T) {
 
 // TestLateErrorsInInfo checks that INFO counts the errors with which a wait ends.
 func TestLateErrorsInInfo(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := startAdminNode(t)
 	c, blocked := n.dial(2), n.dial(2)
 	id := strings.Trim(blocked.do("CLIENT", "ID"), ":\r\n")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -29,11 +30,21 @@ type waker struct {
 	txn  replica.Txn
 	out  *resp.Writer
 
+	request coordinator.Call // in a cluster
+	polls   bool             // nothing is known to have been added, so other nodes need not be told
+
+	woken
 	events events
-	key    int  // the number of the key that has elements
-	idle   bool // the command has found nothing
 	won    bool // the command has found something, and its client gets the reply
 	late   bool // the command has found something, but its client has gone
+}
+
+// woken is what a command must know that runs again after a wait.
+type woken struct {
+	key  int         // the number of the key that has elements
+	kind record.Type // see waitFor
+	gone string
+	idle bool // the command has found nothing
 }
 
 // wake runs the commands that wait for what a transaction has added. Then it calls then.
@@ -101,7 +112,10 @@ func (w *waits) placesIn(databases ...uint8) (places []place) {
 // run runs commands until nothing is left to do, or until one has to wait for a disk.
 func (k *waker) run() {
 	for k.next() {
-		k.prepare()
+		if k.prepare(); k.srv.coordinator != nil {
+			k.startInCluster()
+			return
+		}
 		if !k.srv.store.Try(&k.txn) {
 			k.srv.inFlight.Add(1)
 			k.srv.store.Start(&k.txn, k)
@@ -112,13 +126,21 @@ func (k *waker) run() {
 	if k.then != nil {
 		k.then()
 	}
-	k.then, k.x, k.line, k.call = nil, nil, nil, call{}
+	k.then, k.x, k.line, k.call, k.request, k.polls = nil, nil, nil, call{}, coordinator.Call{}, false
 	k.srv.waits.wakers.Put(k)
 }
 
-// next finds the next command to run.
+// next finds the next command to run. It wakes the other nodes that wait at the places that it comes to.
 func (k *waker) next() bool {
 	w := &k.srv.waits
+	var others []queue
+	defer func() {
+		for i := range others {
+			for _, x := range others[i].watchers {
+				k.srv.cluster.Wake(x.node, others[i].at.database, []byte(others[i].at.name))
+			}
+		}
+	}()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for {
@@ -130,7 +152,7 @@ func (k *waker) next() bool {
 			case x.again.running:
 				x.again.missed = append(x.again.missed, k.at)
 			default:
-				x.again.running, k.x = true, x
+				x.again.running, x.again.trying, k.x = true, k.srv.coordinator != nil, x
 				return true
 			}
 		}
@@ -139,6 +161,10 @@ func (k *waker) next() bool {
 		}
 		k.at, k.todo = k.todo[0], k.todo[1:]
 		k.line = w.lineAt(k.at)
+		if q := w.queues[k.at]; q != nil && len(q.watchers) > 0 && !k.polls {
+			others, q.watchers = append(others, queue{at: q.at, watchers: q.watchers}), nil
+			w.release(q)
+		}
 	}
 }
 
@@ -166,12 +192,12 @@ func (k *waker) prepare() {
 		k.out = resp.NewWriter(a.proto, nil)
 	}
 	*c = a.call
-	c.w, c.txn, c.woken, c.wall = k.out, &k.txn, k, time.Now()
+	c.w, c.txn, c.woken, c.wall = k.out, &k.txn, &k.woken, time.Now()
 	c.now = k.srv.store.Now(c.wall)
 	if c.events = nil; k.srv.Settings().Events != "" {
 		c.events = &k.events
 	}
-	k.idle, k.won, k.late, k.key = false, false, false, -1
+	k.woken, k.won, k.late = woken{key: -1, kind: k.at.kind, gone: a.gone}, false, false
 	k.txn.Reset(k.srv.store, c.row.mode(c.args), c.now, k)
 	for i, key := range a.keys {
 		c.keys = append(c.keys, k.txn.Key(key))
@@ -188,20 +214,13 @@ func (k *waker) prepare() {
 // the command takes effect only if the client can still be taken for its reply.
 func (k *waker) Decide(t *replica.Txn) {
 	c := &k.call
-	c.beginEvents(t)
 	defer c.orderEvents(t)
-	c.w.Truncate(0)
-	k.idle = false
-	if c.exists(k.key) && t.Type(c.keys[k.key]) == k.at.kind {
-		if err := k.srv.guarded(c.row.full, func() error { c.decide(t); return nil }); err != nil {
-			t.Abandon()
-			c.failInstead(0, storeError(err))
-		}
-	} else if k.idle = k.x.again.gone == ""; !k.idle {
-		c.fail(k.x.again.gone)
-	}
-	if t.Again() && t.Err() == nil {
+	if c.decideWoken(t); t.Again() && t.Err() == nil {
 		return // this run does not count
+	}
+	if k.srv.coordinator != nil {
+		k.decideInCluster(t)
+		return
 	}
 	if k.won && k.idle { // the run before has taken the client, and could not be stored
 		k.idle = false
@@ -217,9 +236,28 @@ func (k *waker) Decide(t *replica.Txn) {
 	}
 }
 
+// decideWoken runs the handler of a command again, if its key has the right type.
+func (c *call) decideWoken(t *replica.Txn) {
+	k := c.woken
+	c.beginEvents(t)
+	c.w.Truncate(0)
+	k.idle, c.failed = false, false
+	if c.exists(k.key) && t.Type(c.keys[k.key]) == k.kind {
+		if err := c.srv.guarded(c.row.full, func() error { c.decide(t); return nil }); err != nil {
+			t.Abandon()
+			c.failInstead(0, storeError(err))
+		}
+	} else if k.idle = k.gone == ""; !k.idle {
+		c.fail(k.gone)
+	}
+}
+
 // Done implements replica.Step.
 func (k *waker) Done(*replica.Txn) {
 	defer k.srv.inFlight.Done()
+	if k.srv.coordinator != nil {
+		k.ranInCluster()
+	}
 	k.ran()
 	k.run()
 }
@@ -233,7 +271,7 @@ func (k *waker) ran() {
 	}
 	if k.won {
 		if err := k.txn.Err(); err != nil {
-			k.call.failInstead(0, storeError(err))
+			k.call.failInstead(0, k.srv.unmet(err, &k.txn, k.call.s.TLS()))
 		}
 		k.srv.store.Changed(int64(k.txn.Changes()))
 		if k.at.kind != record.Stream { // otherwise all clients are in line already

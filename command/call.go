@@ -52,7 +52,8 @@ type call struct {
 	versions []watch  // the versions that WATCH has read
 	blocked  *waiting // the command has called wait
 	missed   []place  // what it has missed by waits of runs that do not count
-	woken    *waker   // runs the command again after a wait; nil if it runs for the first time
+	woken    *woken   // nil unless the command runs again after a wait
+	served   *served  // nil unless another node has forwarded the command
 
 	hits, misses int32 // keys that a readonly command found and did not find
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 	"github.com/rldb/rldb/ring"
 )
@@ -128,7 +129,7 @@ func cmdClusterRefused(c *call) {
 
 func (c *call) unknownNode() { c.fail("ERR Unknown node " + excerpt(c.args[2], 128)) }
 
-func cmdClusterKeySlot(c *call) { c.w.Int(int64(ring.Slot(c.args[2]))) }
+func cmdClusterKeySlot(c *call) { c.w.Int(int64(replica.KeyIn(c.database, c.args[2]).Slot)) }
 
 // slotArg returns argument i, the number of a slot.
 func (c *call) slotArg(i int) uint16 {

@@ -9,7 +9,7 @@ import (
 // TestCopyOfLargeCollection checks that a copy has pages of its own, like the original. The larger hash is copied
 // without locks.
 func TestCopyOfLargeCollection(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	for _, fields := range []int{2000, 50_000} {
 		n := newGenericNode(t, 2)
 		c := dialGeneric(t, n.addr)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -12,6 +13,9 @@ type Copies interface {
 	Start(x *coordinator.Call)
 	records
 	Clear(slots *replica.SlotSet) (int64, error)
+	ClearDatabase(d uint8) (int64, error)
+	Evict(keys []engine.Key, done func(int, error))
+	Logs() bool
 }
 
 // Quorums are the quorums of a cluster: each key has N owners, a read needs R and a write W copies.

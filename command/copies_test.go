@@ -19,7 +19,7 @@ func TestEveryCommandOnKeysGoesToCopies(t *testing.T) {
 	table, _ := newTable()
 	rows := 0
 	table.eachRow(func(r *row) {
-		if !r.onValues() || r.has(alone) {
+		if !r.onValues() || r.has(typed) {
 			return
 		}
 		rows++

@@ -10,7 +10,7 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// A node that stands alone has replica.Databases databases. A cluster has only database 0.
+// There are replica.Databases databases. In a cluster, each but database 0 has one slot, and needs the setting forward.
 
 // databaseRows returns the commands on databases.
 func databaseRows() []row {
@@ -39,24 +39,25 @@ func databaseNamed(word []byte) (d uint8, ok bool) {
 	return uint8(n), ok && n >= 0 && n < replica.Databases
 }
 
-// databaseArg returns argument i, the number of a database. In a cluster it must be 0.
+// databaseArg returns argument i, the number of a database. In a cluster it must be 0, unless commands are forwarded.
 func (c *call) databaseArg(i int) uint8 {
 	n := c.intArg(i)
 	if n < math.MinInt32 || n > math.MaxInt32 {
 		c.fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	}
 	switch {
-	case n == 0:
-	case c.srv.cluster == nil:
-		if n < 0 || n >= replica.Databases {
-			c.fail(errDBIndex)
-		}
-	case c.row.full == "copy":
+	case c.srv.cluster != nil && c.row.full == "copy" && n != int64(c.database):
 		c.fail("ERR Copying to another database is not allowed in cluster mode")
-	default:
+	case c.row.full == "select" && !c.srv.maySelect(n):
 		c.fail("ERR SELECT is not allowed in cluster mode")
+	case n < 0 || n >= replica.Databases:
+		c.fail(errDBIndex)
 	}
 	return uint8(n)
+}
+
+func (s *Server) maySelect(database int64) bool {
+	return database == 0 || s.cluster == nil || s.Settings().Forward
 }
 
 func cmdSelect(c *call) {
@@ -67,9 +68,9 @@ func cmdSelect(c *call) {
 }
 
 // selects returns the database after a queued command, which changes only with SELECT.
-func (q *queued) selects(now uint8) uint8 {
+func (s *Server) selects(q *queued, now uint8) uint8 {
 	if q.row.full == "select" {
-		if d, ok := databaseNamed(q.args[1]); ok {
+		if d, ok := databaseNamed(q.args[1]); ok && s.maySelect(int64(d)) {
 			return d
 		}
 	}
@@ -112,7 +113,7 @@ func (x *places) key(args [][]byte, i int) engine.Key {
 // their indexes in the transaction. selected is the database that the connection uses.
 func (r *row) addKeys(t *replica.Txn, selected uint8, args [][]byte, pos, keys []int) (_, _ []int) {
 	x := r.places(args, pos, selected)
-	if t.Replicated() { // a cluster has only one database, so the handler will refuse another one
+	if t.Replicated() { // another database has another log, so the handler will refuse it
 		x.last = selected
 	}
 	for i := range x.pos {

@@ -7,9 +7,10 @@ import (
 
 // TestDatabases checks the commands on databases. The replies are those of redis-server 7.0.
 func TestDatabases(t *testing.T) {
+	notByCoordinator(t, "each database has a log of its own")
 	const outOf32Bits = "-ERR value is out of range, value must between -2147483648 and 2147483647"
 	const outOfRange = "-ERR DB index is out of range"
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SELECT 0", "+OK"},
 		{"SELECT 16", outOfRange},
 		{"SELECT -1", outOfRange},
@@ -85,7 +86,8 @@ func TestDatabases(t *testing.T) {
 
 // TestDatabaseInScript checks that SELECT in a script applies only to the rest of the script.
 func TestDatabaseInScript(t *testing.T) {
-	playAlone(t, []genericStep{
+	notByCoordinator(t, "each database has a log of its own")
+	playInOneSlot(t, []genericStep{
 		{"SELECT 2", "+OK"},
 		{`EVAL "redis.call('set', KEYS[1], 'two') redis.call('select', 3) redis.call('set', KEYS[1], 'three')" 1 k`, "nil"},
 		{`EVAL "return redis.call('move', KEYS[1], 4)" 1 k`, ":1"},
@@ -100,7 +102,8 @@ func TestDatabaseInScript(t *testing.T) {
 // TestDatabaseInTransaction checks that SELECT applies to the later commands of a transaction and to
 // those after it, and that WATCH remembers the database.
 func TestDatabaseInTransaction(t *testing.T) {
-	playAlone(t, []genericStep{
+	notByCoordinator(t, "each database has a log of its own")
+	playInOneSlot(t, []genericStep{
 		{"MULTI", "+OK"},
 		{"SET k 0", "+QUEUED"},
 		{"SELECT 1", "+QUEUED"},
@@ -216,6 +219,7 @@ func TestSwapAndWatch(t *testing.T) {
 
 // TestSwapWakesClients lets clients wait for keys that another database has.
 func TestSwapWakesClients(t *testing.T) {
+	notByCoordinator(t, "databases cannot be swapped")
 	onBothPaths(t, func(t *testing.T, n *blockingNode) {
 		n.do(genericStep{"SELECT 1", "+OK"}, genericStep{"RPUSH l a b", ":2"})
 		first, second, other := n.blocked("BLPOP l 0"), n.blocked("BLPOP k l 0"), n.blocked("BLPOP k 0")

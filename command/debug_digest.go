@@ -1,11 +1,13 @@
 package command
 
 import (
+	"cmp"
 	"crypto/sha1"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rldb/rldb/collection"
@@ -140,15 +142,23 @@ func (*digester) Done(*replica.Txn) {}
 
 // digestsOf returns the digests of some keys, and their indexes for the names.
 func (x *digester) digestsOf(database uint8, names []string) (indexes []int, err error) {
-	var t replica.Txn
-	t.Reset(x.srv.store, replica.Read, x.srv.store.Now(time.Now()), x)
-	for _, name := range names {
-		indexes = append(indexes, t.Key(replica.KeyIn(database, []byte(name))))
+	var found []digest
+	for _, store := range x.srv.store.Holders(database) {
+		var t replica.Txn
+		t.Reset(store, replica.Read, store.Now(time.Now()), x)
+		indexes = indexes[:0]
+		for _, name := range names {
+			indexes = append(indexes, t.Key(replica.KeyIn(database, []byte(name))))
+		}
+		if store.Do(&t); t.Err() != nil || x.err != nil {
+			return nil, cmp.Or(t.Err(), x.err)
+		}
+		for i, d := range found {
+			x.keys[i] = cmp.Or(d, x.keys[i])
+		}
+		found = slices.Clone(x.keys)
 	}
-	if x.srv.store.Do(&t); t.Err() != nil {
-		return nil, t.Err()
-	}
-	return indexes, x.err
+	return indexes, nil
 }
 
 // cmdDebugDigestValue replies a digest for the value of each key.

@@ -15,12 +15,17 @@ func (c *call) debugObject(name []byte) {
 	store, now, key := c.srv.store, c.now, replica.KeyIn(c.database, bytes.Clone(name))
 	c.runJob(true, func(w *resp.Writer, wait bool) error {
 		o, t := new(shownObject), new(replica.Txn)
-		t.Reset(store, replica.Read, now, o)
-		t.Key(key)
-		if wait {
-			store.Do(t)
-		} else if !store.Try(t) {
-			return replica.ErrWait
+		for _, holder := range store.Holders(key.Space) {
+			t.Reset(holder, replica.Read, now, o)
+			t.Key(key)
+			if wait {
+				holder.Do(t)
+			} else if !holder.Try(t) {
+				return replica.ErrWait
+			}
+			if t.Err() != nil || o.encoding != "" {
+				break
+			}
 		}
 		switch {
 		case t.Err() != nil:

@@ -7,7 +7,8 @@ import (
 
 // TestDebugDigest checks that a digest is that of redis-server 7.0 with the same data.
 func TestDebugDigest(t *testing.T) {
-	playAlone(t, []genericStep{
+	notByCoordinator(t, "it needs database 0 in one slot")
+	playInOneSlot(t, []genericStep{
 		{"DEBUG DIGEST", "+0000000000000000000000000000000000000000"},
 		{"MSET text value number 17", "+OK"},
 		{"RPUSH list a b c 1", ":4"},
@@ -75,8 +76,9 @@ func TestDebugProtocol(t *testing.T) {
 
 // TestDebugInScript checks that scripts can get all types of replies if that is allowed.
 func TestDebugInScript(t *testing.T) {
+	notByCoordinator(t, "scripts cannot call DEBUG")
 	const script = `EVAL "redis.setresp(3) return redis.call('debug', 'protocol', ARGV[1])" 0 `
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{script + "bignum", "-ERR This Redis command is not allowed from script script: 4e0b404d7eb7577b761e7ccaeb73b99e3f6b0105, on @user_script:1."},
 		{"DEBUG SET-DISABLE-DENY-SCRIPTS 1", "+OK"},
 		{script + "attrib", `"Some real reply following the attribute"`},
@@ -90,7 +92,7 @@ func TestDebugInScript(t *testing.T) {
 // TestDebugPopulate checks that it creates the missing keys.
 func TestDebugPopulate(t *testing.T) {
 	const notPositive = "-ERR value is out of range, must be positive"
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET key:150 mine", "+OK"},
 		{"DEBUG POPULATE 250", "+OK"},
 		{"DBSIZE", ":250"},

@@ -93,7 +93,7 @@ func (c *call) beginEvents(t *replica.Txn) {
 		return
 	}
 	e.list, e.own = e.list[:0], 0
-	if c.srv.coordinator == nil && t.Writes() && c.srv.publishes('x') {
+	if !t.Replicated() && t.Writes() && c.srv.publishes('x') {
 		for i := range t.Len() {
 			if t.Lapsed(i) {
 				e.add(event{i, "expired"})

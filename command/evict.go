@@ -131,6 +131,9 @@ func (e *evictor) run(wait bool) bool {
 		if !wait && (s.store.Freeing() || time.Since(began) > evictTime) {
 			return false
 		}
+		if s.store.Freeing() && s.coordinator != nil {
+			return true // the leaders are at it
+		}
 		if s.store.Freeing() { // the pages of a removed collection still count
 			if !s.store.FreePages() {
 				e.stuck.Store(true)

@@ -39,6 +39,10 @@ func (e *evictor) removeCopies() (removed int, more bool) {
 		}
 		all.Add(1)
 		v.ended, started = all.Done, append(started, v)
+		if k := v.txn.KeyAt(0); s.store.IsLogged(k) {
+			s.coordinator.Evict([]engine.Key{k}, v.evicted)
+			continue
+		}
 		s.coordinator.Start(&coordinator.Call{Txn: &v.txn, Step: v, Frees: true})
 	}
 	all.Wait()
@@ -46,6 +50,15 @@ func (e *evictor) removeCopies() (removed int, more bool) {
 		removed += bit(v.end())
 	}
 	return removed, true
+}
+
+// evicted takes the result of the removal of a logged key.
+func (v *victim) evicted(keys int, _ error) {
+	if v.removes = keys > 0; v.removes && v.e.srv.publishes('e') {
+		v.notice = new(notice)
+		v.e.srv.notices.add(v.notice)
+	}
+	v.ended()
 }
 
 // sampleCopies fills the pool with candidates for n victims. It returns false if there are no keys.
@@ -56,6 +69,9 @@ func (e *evictor) sampleCopies(n int, now int64) bool {
 	visit := func(k engine.Key, u eviction.Use, expireAt int64) bool {
 		if view != nil && !view.owned.Has(k.Slot) {
 			return false // it is held for another member
+		}
+		if view != nil && k.Space != 0 && !view.advertised(k.Slot) {
+			return false // only its leader knows how it was used
 		}
 		k.Name = bytes.Clone(k.Name)
 		found, names = append(found, e.candidate(k, u, expireAt, now)), append(names, k.Name)
@@ -68,7 +84,7 @@ func (e *evictor) sampleCopies(n int, now int64) bool {
 	}
 	if e.policy.ByUse() && s.cluster != nil {
 		for i, score := range s.cluster.Scores(e.policy.Order, names) {
-			if !found[i].Expired {
+			if !found[i].Expired && found[i].Database == 0 {
 				found[i].Score = min(found[i].Score, score)
 			}
 		}
@@ -92,11 +108,18 @@ func (s *Server) Score(order eviction.Order, name []byte) (score uint64, ok bool
 	return p.Score(u, 0, s.store.Now(time.Now())), ok && p.ByUse()
 }
 
+// claimBytes is about the memory of a claim, which a logged key leaves for a while.
+const claimBytes = 100
+
 // tombstoneBytes estimates the memory of the deleted keys that a member of a cluster has not forgotten yet.
 func (s *Server) tombstoneBytes() int64 {
 	each := int64(70)
 	if s.opt.Durable { // their records are on the disk
 		each = 41
 	}
-	return s.store.Dead()*each + s.store.DeadNames()
+	bytes := s.store.Dead()*each + s.store.DeadNames()
+	if l := s.store.Logged(); l != nil {
+		bytes += l.Claims() * claimBytes
+	}
+	return bytes
 }

@@ -85,10 +85,11 @@ func cmdRestore(c *call) {
 	if wrong != "" {
 		c.fail(wrong)
 	}
-	if kind != record.String && c.srv.coordinator != nil {
-		c.fail("ERR the payload is no string: the keys of a cluster are strings")
-	}
 	if c.failed {
+		return
+	}
+	if kind != record.String && c.txn.Replicated() {
+		c.txn.NeedLog()
 		return
 	}
 	switch {

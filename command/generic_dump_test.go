@@ -57,7 +57,7 @@ func TestRestore(t *testing.T) {
 }
 
 func TestDumpCollections(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	c.do("HSET", "hash", "a", "1", "b", "")
 	c.do("SADD", "set", "2", "1")
@@ -138,7 +138,7 @@ func TestUndumpFuture(t *testing.T) {
 // TestRestoreChecksPages damages bytes of collections, and makes the checksum of the payload right. RESTORE
 // must refuse the payload, or the value can be read and dumped.
 func TestRestoreChecksPages(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	fill := map[string]func(i int) []string{
 		"hash": func(i int) []string { return []string{"HSET", "hash", strconv.Itoa(i), strconv.Itoa(i * i)} },

@@ -12,23 +12,23 @@ import (
 func keyspaceRows() []row {
 	const flushes = "O(N) with N keys."
 	return []row{
-		{name: "keys", arity: 2, flags: readonly, run: cmdKeys,
+		{name: "keys", arity: 2, flags: readonly, run: atLeader(cmdKeys),
 			since: "1.0.0", complexity: "O(N) with N keys.", syntax: "pattern:pattern", cats: "keyspace dangerous",
 			summary: "Lists the keys that match a pattern. It checks every key; SCAN does that in small steps."},
-		{name: "scan", arity: -2, flags: readonly, run: cmdScan,
+		{name: "scan", arity: -2, flags: readonly, run: atLeader(cmdScan),
 			since: "2.8.0", complexity: "O(1) for each step, O(N) with N keys for all of them.",
 			syntax:  "cursor:integer [MATCH=pattern:pattern] [COUNT=count:integer] [TYPE=type]",
 			summary: "Lists keys in steps. Each reply has the cursor for the next step, or 0 at the end."},
-		{name: "randomkey", arity: 1, flags: readonly, run: cmdRandomKey,
+		{name: "randomkey", arity: 1, flags: readonly, run: atLeader(cmdRandomKey),
 			since: "1.0.0", complexity: "O(1)",
 			summary: "Returns a random key."},
-		{name: "dbsize", arity: 1, flags: readonly | fast, run: cmdDBSize, group: "server", cats: "keyspace",
+		{name: "dbsize", arity: 1, flags: readonly | fast, run: atLeader(cmdDBSize), group: "server", cats: "keyspace",
 			since: "1.0.0", complexity: "O(1)",
 			summary: "Returns the number of keys, including expired ones that were not yet removed."},
 		{name: "flushall", arity: -1, flags: write, run: cmdFlush, group: "server", cats: "keyspace dangerous",
 			since: "1.0.0", complexity: flushes, syntax: "[async(ASYNC|SYNC)]",
 			summary: "Deletes the keys of all databases, and replies when that is done."},
-		{name: "flushdb", arity: -1, flags: write, run: cmdFlush, group: "server", cats: "keyspace dangerous",
+		{name: "flushdb", arity: -1, flags: write, run: atLeader(cmdFlush), group: "server", cats: "keyspace dangerous",
 			since: "1.0.0", complexity: flushes, syntax: "[async(ASYNC|SYNC)]",
 			summary: "Deletes all keys of the database, and replies when that is done."},
 	}
@@ -52,28 +52,18 @@ func cmdRandomKey(c *call) {
 
 func cmdDBSize(c *call) { c.w.Int(c.srv.store.KeysIn(c.slots())) }
 
-// cmdFlush deletes the keys of a database, or of all databases. In a cluster it deletes, on all
-// nodes, the keys of the slots whose primary is this node. Keys that other clients write meanwhile
-// may remain.
+// cmdFlush deletes the keys of a database, or of all databases. Keys that other clients write
+// meanwhile may remain.
 func cmdFlush(c *call) {
 	if len(c.args) > 2 || len(c.args) == 2 && !c.is(1, "ASYNC") && !c.is(1, "SYNC") {
 		c.fail(errSyntax)
 		return
 	}
-	srv, store, slots, wk, cl := c.srv, c.srv.store, c.slots(), c.wk, c.cl
-	if copies := c.srv.coordinator; copies != nil {
-		c.runJob(false, func(w *resp.Writer, _ bool) error {
-			n, err := copies.Clear(slots)
-			store.Changed(n)
-			srv.InvalidateAll()
-			if err != nil {
-				return err
-			}
-			w.OK()
-			return nil
-		})
+	if c.srv.coordinator != nil {
+		c.flushCopies()
 		return
 	}
+	srv, store, slots, wk, cl := c.srv, c.srv.store, c.slots(), c.wk, c.cl
 	var upTo engine.Position
 	databases := []uint8{c.database}
 	if c.row.full == "flushall" {
@@ -114,4 +104,49 @@ func cmdFlush(c *call) {
 	if c.inScript() && !c.failed {
 		c.txn.Cleared(databases)
 	}
+}
+
+// flushCopies is cmdFlush in a cluster. It deletes, on all nodes, the keys of the slots whose primary is this node.
+// Clients that know no cluster ask only one node, so with forward it covers all slots that this node owns, and all other
+// databases.
+func (c *call) flushCopies() {
+	srv, view, selected, all, forwards := c.srv, c.view, c.database, c.row.full == "flushall", c.srv.Settings().Forward
+	var slots *replica.SlotSet
+	if view != nil {
+		if slots = view.mine; forwards {
+			slots = view.owned
+		}
+	}
+	var others [replica.Databases][][]byte // the requests for databases that other nodes may lead
+	for d := uint8(1); all && d < replica.Databases; d++ {
+		if view == nil || forwards || view.advertised(replica.KeyIn(d, nil).Slot) {
+			l := c.request(forDatabase, d)
+			srv.putCommand(l, srv.table.byName["flushdb"], [][]byte{[]byte("FLUSHDB")})
+			others[d] = l.sealed()
+		}
+	}
+	c.runJob(false, func(w *resp.Writer, _ bool) (err error) {
+		var n int64
+		if all || selected == 0 {
+			n, err = srv.coordinator.Clear(slots)
+		} else {
+			n, err = srv.coordinator.ClearDatabase(selected)
+		}
+		srv.store.Changed(n)
+		srv.InvalidateAll()
+		for d, request := range others {
+			if err != nil || request == nil || !srv.coordinator.Logs() {
+				continue
+			}
+			reply := resp.NewWriter(2, nil)
+			if err = srv.askLeader(reply, uint8(d), request); err == nil && reply.Bytes()[0] == '-' {
+				w.Raw(reply.Bytes())
+				return nil
+			}
+		}
+		if err == nil {
+			w.OK()
+		}
+		return err
+	})
 }

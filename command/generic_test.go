@@ -112,7 +112,7 @@ func TestObject(t *testing.T) {
 // TestObjectEncodings checks that a collection keeps the encoding for large ones.
 func TestObjectEncodings(t *testing.T) {
 	long := strings.Repeat("x", 65)
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HSET h a 1", ":1"},
 		{"OBJECT ENCODING h", `"listpack"`},
 		{"HSET h a " + long, ":0"},
@@ -135,7 +135,7 @@ func TestObjectEncodings(t *testing.T) {
 
 // TestEncodingsOfStored checks that collections which a command stores as a whole follow the settings.
 func TestEncodingsOfStored(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	n := newGenericNode(t, 2)
 	set := *n.srv.Settings()
 	set.Small = Small{HashFields: 1, HashBytes: 64, SetIntegers: 1, SortedMembers: 1, SortedBytes: 64}
@@ -162,7 +162,7 @@ func TestEncodingsOfStored(t *testing.T) {
 }
 
 func TestDebugObject(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	c.do("HSET", "h", "a", "1")
 	if got := c.do("DEBUG", "OBJECT", "h"); !strings.Contains(got, " encoding:listpack serializedlength:") {

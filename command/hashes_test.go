@@ -11,7 +11,7 @@ import (
 )
 
 func TestHashes(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HSET h a 1 b 2 a 3", ":2"},
 		{"HGETALL h", `["a" "3" "b" "2"]`},
 		{"HSET h c 4 b 5", ":1"},
@@ -36,7 +36,7 @@ func TestHashes(t *testing.T) {
 }
 
 func TestHashesWithoutKey(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HGET h a", "nil"},
 		{"HMGET h a b", "[nil nil]"},
 		{"HGETALL h", "[]"},
@@ -56,7 +56,7 @@ func TestHashesWithoutKey(t *testing.T) {
 
 func TestHashesRefuse(t *testing.T) {
 	const notInt = "-ERR value is not an integer or out of range"
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET s v", "+OK"},
 		{"HSET h a x", ":1"},
 		{"HSET h a 1 b", "-ERR wrong number of arguments for 'hset' command"},
@@ -88,7 +88,7 @@ func TestHashesRefuse(t *testing.T) {
 }
 
 func TestHashIncrements(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HINCRBY h n 5", ":5"},
 		{"HINCRBY h n -7", ":-2"},
 		{"HINCRBY h n -9223372036854775807", "-ERR increment or decrement would overflow"},
@@ -104,7 +104,7 @@ func TestHashIncrements(t *testing.T) {
 }
 
 func TestHashRandomFields(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HSET h a 1", ":1"},
 		{"HRANDFIELD h", `"a"`},
 		{"HRANDFIELD h 0", "[]"},
@@ -125,7 +125,7 @@ func TestHashRandomFields(t *testing.T) {
 }
 
 func TestHashScan(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HSET h a 1 b 2 ab 3", ":3"},
 		{"HSCAN h 0", `["0" ["a" "1" "b" "2" "ab" "3"]]`},
 		{"HSCAN h 0 MATCH a* COUNT 100", `["0" ["a" "1" "ab" "3"]]`},
@@ -135,7 +135,7 @@ func TestHashScan(t *testing.T) {
 
 // TestHashModel compares a hash with a map.
 func TestHashModel(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	rapid.Check(t, func(t *rapid.T) {
 		c.do("DEL", "h")
@@ -168,7 +168,7 @@ func TestHashModel(t *testing.T) {
 // TestCollectionsKeepTheirExpiry checks that a change of a collection does not change its expiry,
 // and that commands on all types work on it.
 func TestCollectionsKeepTheirExpiry(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"HSET h a 1", ":1"},
 		{"EXPIREAT h 4102444800", ":1"},
 		{"HSET h b 2", ":1"},
@@ -190,7 +190,7 @@ func TestCollectionsKeepTheirExpiry(t *testing.T) {
 }
 
 func TestScanByType(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET string v", "+OK"},
 		{"HSET hash a 1", ":1"},
 		{"SADD set a", ":1"},
@@ -204,7 +204,7 @@ func TestScanByType(t *testing.T) {
 
 // TestHashesInTransactions checks that a command sees what earlier ones of its transaction did.
 func TestHashesInTransactions(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"MULTI", "+OK"},
 		{"HSET h a 1", "+QUEUED"},
 		{"HINCRBY h a 1", "+QUEUED"},
@@ -217,7 +217,7 @@ func TestHashesInTransactions(t *testing.T) {
 }
 
 func TestLargeHash(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	value := strings.Repeat("v", 100_000)
 	for _, field := range []string{"a", "b", "c"} {
@@ -231,7 +231,7 @@ func TestLargeHash(t *testing.T) {
 // TestDeleteRenamedCollection deletes a large collection after RENAME. Its pages belong to another slot then, so the
 // handler runs a second time.
 func TestDeleteRenamedCollection(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	words := []string{"HSET", "h"}
 	for i := range 2000 {

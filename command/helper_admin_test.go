@@ -143,6 +143,7 @@ func (n *adminNode) dial(proto int) *adminClient {
 	}
 	n.t.Cleanup(func() { c.Close() })
 	c.SetDeadline(time.Now().Add(5 * time.Minute))
+	selectSlot(n.t, c)
 	x := &adminClient{n.t, c, bufio.NewReader(c)}
 	if proto == 3 {
 		x.do("RESP3")

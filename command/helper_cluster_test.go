@@ -200,3 +200,5 @@ func (f *fakeCluster) published() []string {
 	defer f.mu.Unlock()
 	return f.messages
 }
+
+func (*fakeCluster) Wake(ring.ID, uint8, []byte) {}

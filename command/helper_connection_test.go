@@ -103,6 +103,7 @@ func (n *node) dialTo(network, addr string) *peer {
 	}
 	nc.SetDeadline(time.Now().Add(5 * time.Minute))
 	n.t.Cleanup(func() { nc.Close() })
+	selectSlot(n.t, nc)
 	p := &peer{Conn: nc, t: n.t, r: bufio.NewReader(nc)}
 	return p
 }

@@ -1,18 +1,20 @@
 package command
 
 import (
+	"io"
 	"log/slog"
-	"math/rand/v2"
+	"net"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
-	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication"
 	"github.com/rldb/rldb/replication/replica"
-	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
 )
 
 // byCoordinator reports whether the nodes of the tests use a coordinator, as the only member of a
@@ -28,11 +30,43 @@ func notByCoordinator(t testing.TB, why string) {
 	}
 }
 
+// oneSlot has the names of the tests that have called inOneSlot.
+var oneSlot sync.Map
+
+// inOneSlot makes the clients of a test use database 1 if the nodes use a coordinator, because all its keys are in one
+// slot.
+func inOneSlot(t testing.TB) {
+	if byCoordinator() {
+		oneSlot.Store(t.Name(), true)
+	}
+}
+
+func isInOneSlot(t testing.TB) (yes bool) {
+	oneSlot.Range(func(name, _ any) bool {
+		yes = strings.HasPrefix(t.Name()+"/", name.(string)+"/")
+		return !yes
+	})
+	return yes
+}
+
+// selectSlot prepares a new connection of a test: see inOneSlot.
+func selectSlot(t testing.TB, c net.Conn) {
+	t.Helper()
+	if !isInOneSlot(t) {
+		return
+	}
+	reply := make([]byte, len("+OK\r\n"))
+	_, _ = io.WriteString(c, "SELECT 1\r\n")
+	if _, err := io.ReadFull(c, reply); err != nil || string(reply) != "+OK\r\n" {
+		t.Fatalf("SELECT: %q, %v", reply, err)
+	}
+}
+
 // keyTagger moves all keys of a table to one slot if the nodes use a coordinator, because commands
 // need that there. Tables that request the names of keys do not change.
-func keyTagger(table []genericStep) func(words []string) []string {
+func keyTagger(t testing.TB, table []genericStep) func(words []string) []string {
 	asIs := func(words []string) []string { return words }
-	if !byCoordinator() {
+	if !byCoordinator() || isInOneSlot(t) {
 		return asIs
 	}
 	for _, x := range table {
@@ -68,47 +102,25 @@ func coordinate(o Options) (_ Options, end func()) {
 	if !byCoordinator() {
 		return o, func() {}
 	}
-	c := newTestCoordinator(o.Store)
-	o.Copies, o.Quorums = c, Quorums{N: 1, R: 1, W: 1}
-	return o, c.Close
-}
-
-func newTestCoordinator(store *replica.Store) *coordinator.Coordinator {
-	c := coordinator.New(coordinator.Options{
-		Store: store, Peers: noPeers{}, R: 1, W: 1, Sloppy: true, Tasks: task.NewReal(), Random: rand.Int64N,
-		Wall: func() int64 { return time.Now().UnixMilli() }, Ages: func() time.Duration { return 0 },
+	n := replication.New(replication.Options{
+		Store: o.Store, Transport: noPeers{}, N: 1, R: 1, W: 1, Sloppy: true, Logs: new(replication.Logs),
+		Log: slog.New(slog.DiscardHandler),
 	})
-	c.SetMembers(onlyOne{})
-	return c
+	n.SetView(&replication.View{
+		Cluster: ring.ID{1}, Self: ring.ID{1}, Members: []replication.Member{{ID: ring.ID{1}}}, Decision: 1, Alone: true,
+		Ring: onlyOne,
+	})
+	n.Adopt()
+	n.Start()
+	o.Copies, o.Quorums = n.Coordinator(), Quorums{N: 1, R: 1, W: 1}
+	return o, n.Close
 }
 
 // onlyOne is a ring with one member.
-type onlyOne struct{}
+var onlyOne = ring.New([]ring.Member{{ID: ring.ID{1}, Tokens: []ring.Token{1}}}, 1)
 
-func (onlyOne) Self() coordinator.Node                                      { return coordinator.Node{1} }
-func (onlyOne) Owners(uint16) []coordinator.Node                            { return []coordinator.Node{{1}} }
-func (onlyOne) Others(_ uint16, into []coordinator.Node) []coordinator.Node { return into }
+// noPeers is the transport to the other members of that ring: there are none.
+type noPeers struct{ replication.Transport }
 
-func (onlyOne) Version() uint64                  { return 0 }
-func (onlyOne) Second(uint16) []coordinator.Node { return nil }
-
-// noPeers are the other members of that ring: there are none.
-type noPeers struct{}
-
-func (noPeers) Write(coordinator.Node, *coordinator.WriteRequest, func(coordinator.WriteAnswer, error)) {
-	panic("there is no peer")
-}
-func (noPeers) Hash(coordinator.Node, uint64, []engine.Key, func(coordinator.HashAnswer, error)) {
-	panic("there is no peer")
-}
-func (noPeers) Fetch(coordinator.Node, uint64, []engine.Key, func([]record.Versioned, error)) {
-	panic("there is no peer")
-}
-func (noPeers) Digests(coordinator.Node, coordinator.Ring, []uint16, func([]uint64, error)) {
-	panic("there is no peer")
-}
-func (noPeers) Page(coordinator.Node, coordinator.Ring, uint16, uint64, uint64, int, func([]replica.Listed, uint64, bool, error)) {
-	panic("there is no peer")
-}
-func (noPeers) State(coordinator.Node) coordinator.State { panic("there is no peer") }
-func (noPeers) Reached(coordinator.Node) record.HLC      { panic("there is no peer") }
+func (noPeers) Up(ring.ID) bool    { return false }
+func (noPeers) NotSent(error) bool { return true }

@@ -227,3 +227,7 @@ func gate(n int) func(*coordinator.Call) {
 		<-all
 	}
 }
+
+func (*fakeCopies) ClearDatabase(uint8) (int64, error)          { return 0, nil }
+func (*fakeCopies) Evict(_ []engine.Key, done func(int, error)) { done(0, nil) }
+func (*fakeCopies) Logs() bool                                  { return false }

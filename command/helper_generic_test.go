@@ -89,6 +89,7 @@ func dialGeneric(t testing.TB, addr string) *genericConn {
 	}
 	nc.SetDeadline(time.Now().Add(5 * time.Minute))
 	t.Cleanup(func() { nc.Close() })
+	selectSlot(t, nc)
 	return &genericConn{nc, t, bufio.NewReader(nc)}
 }
 
@@ -214,7 +215,7 @@ func playIn(t *testing.T, proto int, table []genericStep) {
 		c.do("HELLO", strconv.Itoa(proto))
 		c.do("FLUSHALL")
 	}
-	tag := keyTagger(table)
+	tag := keyTagger(t, table)
 	for _, x := range table {
 		if got := c.do(tag(x.words(t))...); !meets(got, x.want) {
 			t.Errorf("%s\n got %s\nwant %s", x.cmd, got, x.want)
@@ -222,10 +223,10 @@ func playIn(t *testing.T, proto int, table []genericStep) {
 	}
 }
 
-// playAlone is playTable for commands that need a node that stands alone.
-func playAlone(t *testing.T, table []genericStep) {
+// playInOneSlot is playTable for commands on collections.
+func playInOneSlot(t *testing.T, table []genericStep) {
 	t.Helper()
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	playTable(t, table)
 }
 

@@ -124,7 +124,8 @@ func (n *stringsNode) run(args [][]byte) []byte {
 		return n.w.Bytes()
 	}
 	c.row = r
-	if n.wk.claim(c); c.txn.Len() == 0 {
+	c.now, c.txn = n.wk.srv.store.Now(c.wall), n.wk.txn
+	if c.claim(); c.txn.Len() == 0 {
 		r.run(c)
 	} else {
 		n.srv.store.Do(c.txn)

@@ -135,7 +135,7 @@ func (w *infoWriter) memory() {
 	w.Both("mem_clients_normal", m.clients, "rldb_client_memory_bytes", "Memory of clients' buffers.")
 	w.lines("mem_cluster_links:0 mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +
 		"lazyfree_pending_objects:0 lazyfreed_objects:0")
-	w.Metric("rldb_keys", "Keys that are stored.", m.engine.Keys)
+	w.Metric("rldb_keys", "Keys that are stored.", w.srv.store.Keys()+w.srv.store.Dead())
 	w.Metric("rldb_engine_live_bytes", "Keys and values with what belongs to them.", m.engine.LiveBytes)
 	w.Metric("rldb_engine_used_bytes", "Memory that the engine takes.", m.engine.UsedBytes)
 	w.Metric("rldb_engine_disk_bytes", "Disk space that the engine takes.", m.engine.DiskBytes)
@@ -171,8 +171,10 @@ func (w *infoWriter) cpu() {
 
 func (w *infoWriter) keyspace() {
 	all := w.database(0, w.mine)
-	for d := uint8(1); d < replica.Databases && w.view == nil; d++ {
-		all += w.database(d, replica.Database(d))
+	for d := uint8(1); d < replica.Databases; d++ {
+		if w.view == nil || w.view.advertised(replica.KeyIn(d, nil).Slot) {
+			all += w.database(d, replica.Database(d))
+		}
 	}
 	w.Metric("rldb_keys_expiring", "Keys that have an expiry.", all)
 }

@@ -193,12 +193,15 @@ func TestMetrics(t *testing.T) {
 	}
 	r := metrics.NewPage()
 	n.srv.Metrics(r)
-	page := r.Page()
+	page, keys := r.Page(), "rldb_keys 1"
+	if byCoordinator() {
+		keys = "rldb_keys 2" // INCR has moved the key to the log, and has left a tombstone
+	}
 	for _, want := range []string{
 		`rldb_build_info{version="0.0.1",redis_version="7.2.4",engine="memory",go_version="go[^"]*"} 1`, "rldb_uptime_seconds [0-9.e-]+",
 		"rldb_keyspace_hits_total 1", "rldb_keyspace_misses_total 1", `rldb_error_replies_total{code="ERR"} 2`,
 		"rldb_memory_used_bytes [1-9].*", "rldb_memory_peak_bytes [1-9].*", `rldb_process_cpu_seconds_total{mode="user"} [0-9.e-]+`,
-		"rldb_process_resident_bytes [1-9].*", "rldb_goroutines [1-9].*", "rldb_keys 1", "rldb_keys_expiring 0",
+		"rldb_process_resident_bytes [1-9].*", "rldb_goroutines [1-9].*", keys, "rldb_keys_expiring 0",
 		`rldb_commands_total{cmd="get"} 2`, `rldb_commands_rejected_total{cmd="get"} 1`, `rldb_commands_failed_total{cmd="get"} 0`,
 		`rldb_commands_failed_total{cmd="incr"} 1`, `rldb_command_duration_seconds_bucket{cmd="get",le="17.179869183"} 2`,
 		`rldb_command_duration_seconds_sum{cmd="get"} [0-9.e-]+`, `rldb_command_duration_seconds_count{cmd="get"} 2`,

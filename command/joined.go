@@ -124,7 +124,7 @@ func (a *ahead) sameKey() int {
 		h := &a.hints[i]
 		words += len(a.cmds[i])
 		// Handlers of strings do not see collections that are open.
-		if !h.repeats || !h.joins || h.mode != first.mode || h.row.has(alone) != first.row.has(alone) ||
+		if !h.repeats || !h.joins || h.mode != first.mode || h.row.has(typed) != first.row.has(typed) ||
 			h.row.has(denyoom) && !first.row.has(denyoom) || words > mostWords {
 			return i - a.next
 		}

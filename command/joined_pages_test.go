@@ -55,7 +55,7 @@ func (w *withoutPages) Entry(t *engine.Txn, _ engine.Key, _ bool) (engine.Entry,
 
 // startPaged starts a node with a list whose pages are entries of their own.
 func startPaged(t *testing.T) (*pagedEngine, *genericConn) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	e := &pagedEngine{Engine: memory.New()}
 	c := dialGeneric(t, newGenericNodeOn(t, e, 2).addr)
 	for range 100 {
@@ -95,7 +95,7 @@ func TestMoveToADamagedList(t *testing.T) {
 
 // TestEmptiedInAPipeline: a key that is created again has no expiry.
 func TestEmptiedInAPipeline(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	for _, commands := range []string{
 		"HSET k f 2\r\nHDEL k f\r\nHSET k f 3\r\n", "HSET k g 2\r\nHDEL k f g\r\nHSET k f 3\r\nHSET k g 3\r\n",
@@ -139,7 +139,7 @@ func TestAppendNothing(t *testing.T) {
 
 // TestSortInAScriptAfterSwap: a script that has left its locks finds the keys of patterns in its own database.
 func TestSortInAScriptAfterSwap(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"MSET w1 2 w2 1", "+OK"},
 		{"RPUSH l 1 2", ":2"},
 		{"SWAPDB 0 1", "+OK"},

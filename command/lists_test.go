@@ -10,12 +10,11 @@ import (
 )
 
 const (
-	wrongType     = "-" + errWrongType
-	noCollections = "clusters refuse commands on collections"
+	wrongType = "-" + errWrongType
 )
 
 func TestListElements(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	playTable(t, []genericStep{
 		{"LPUSHX l a", ":0"}, {"EXISTS l", ":0"},
 		{"LPUSH l b a", ":2"}, {"RPUSH l c d", ":4"}, {"LPUSHX l z y", ":6"}, {"RPUSHX l e", ":7"},
@@ -42,7 +41,7 @@ func TestListElements(t *testing.T) {
 }
 
 func TestListSearch(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	playTable(t, []genericStep{
 		{"RPUSH l a b a c a b", ":6"},
 		{"LPOS l a", ":0"}, {"LPOS l a RANK 2", ":2"}, {"LPOS l a RANK -1", ":4"}, {"LPOS l a RANK 4", "nil"},
@@ -64,7 +63,7 @@ func TestListSearch(t *testing.T) {
 }
 
 func TestListPops(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	const notPositive = "-ERR value is out of range, must be positive"
 	playTable(t, []genericStep{
 		{"RPUSH l a b c d e f g", ":7"},

@@ -92,7 +92,7 @@ func TestMemoryDoctor(t *testing.T) {
 
 // TestMemoryOfLargeCollections checks that the pages outside of a collection's record count.
 func TestMemoryOfLargeCollections(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	notByCoordinator(t, "the log has entries of its own")
 	node := newGenericNode(t, 2)
 	c := dialGeneric(t, node.addr)
 	const n, size = 2000, 100

@@ -11,7 +11,7 @@ import (
 
 // TestScriptsOnAllKeys has scripts that remove or exchange all keys while they use some.
 func TestScriptsOnAllKeys(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	notByCoordinator(t, "scripts cannot flush")
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	for _, x := range []struct {
 		script, key, want string // the script gets the key, which is "old" before
@@ -43,7 +43,7 @@ func TestScriptsOnAllKeys(t *testing.T) {
 // TestWaitForLargeLists: clients wait for lists whose pages are entries of their own, so that the transactions
 // which give them elements have to decide again.
 func TestWaitForLargeLists(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := newGenericNode(t, 2)
 	waiting, c := dialGeneric(t, n.addr), dialGeneric(t, n.addr)
 	blocked := func() bool { return n.srv.waits.count() == 1 }
@@ -77,7 +77,7 @@ func TestWaitForLargeLists(t *testing.T) {
 
 // TestEventsOfLongScripts: the events of a script that has left its locks are those of its last run.
 func TestEventsOfLongScripts(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	notByCoordinator(t, "a script cannot use all keys of database 0")
 	n := newGenericNode(t, 2)
 	set := *n.srv.Settings()
 	set.Events = "Eg$"
@@ -116,7 +116,7 @@ func TestExecOfAClientThatLeaves(t *testing.T) {
 
 // TestFlushAfterMove: a script cannot flush a database whose pages another key needs now.
 func TestFlushAfterMove(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	for range 100 {
 		c.do("RPUSH", "large", strings.Repeat("x", 1000))
@@ -135,7 +135,7 @@ func TestFlushAfterMove(t *testing.T) {
 
 // TestReadOnlyScriptsAndLaterWrites: a script without declared keys is not overtaken by the next command of its client.
 func TestReadOnlyScriptsAndLaterWrites(t *testing.T) {
-	notByCoordinator(t, "scripts must declare their keys")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	c.do("SET", "k", "old")
 	c.send("EVAL_RO", "for i = 1, 1e6 do end return redis.call('GET', 'k')", "0")
@@ -148,7 +148,7 @@ func TestReadOnlyScriptsAndLaterWrites(t *testing.T) {
 
 // TestExpiredKeyOfAScript: clients that wait for a stream learn that a script has removed it because it had expired.
 func TestExpiredKeyOfAScript(t *testing.T) {
-	notByCoordinator(t, noCollections)
+	inOneSlot(t)
 	n := newGenericNode(t, 2)
 	waiting, c := dialGeneric(t, n.addr), dialGeneric(t, n.addr)
 	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")

@@ -29,7 +29,7 @@ func TestRightsInPipelines(t *testing.T) {
 
 // TestRightsBeyondArguments checks the commands that reach keys in other ways than as their arguments.
 func TestRightsBeyondArguments(t *testing.T) {
-	notByCoordinator(t, "lists and undeclared keys")
+	inOneSlot(t)
 	user, admin := startNode(t).dialAs("+@all ~a")
 	admin.do("SET b secret")
 	admin.do("RPUSH a b")

@@ -24,6 +24,7 @@ const (
 func (c *call) route() string {
 	r := c.row
 	switch {
+	case c.database != 0 && r.access != notKey: // all its keys are in one slot, and are forwarded
 	case r.oneKey():
 		if c.key.Name == nil {
 			c.key = replica.KeyOf(c.args[r.first])
@@ -73,16 +74,20 @@ func (c *call) slotOf(r *row, args [][]byte, slot uint16, n int) (_ uint16, _ in
 // changed since they were queued.
 func (c *call) routeExec() string {
 	var slot uint16
-	n, same := 0, true
+	n, same, database := 0, true, c.database
 	for i := range c.cl.queue {
-		if q := &c.cl.queue[i]; q.row.first != 0 || q.row.keys != nil {
+		q := &c.cl.queue[i]
+		if database = c.srv.selects(q, database); database == 0 && (q.row.first != 0 || q.row.keys != nil) {
 			if slot, n, same = c.slotOf(q.row, q.args, slot, n); !same {
 				return errCrossSlot
 			}
 		}
 	}
+	if c.srv.Settings().Forward {
+		return ""
+	}
 	for k := range c.cl.watched {
-		if s := ring.Slot([]byte(k.name)); !c.view.serves(s) {
+		if s := ring.Slot([]byte(k.name)); k.database == 0 && !c.view.serves(s) {
 			return c.elsewhere(s)
 		}
 	}
@@ -99,6 +104,9 @@ func (c *call) routeExec() string {
 // Subscribers and publishers of a shard channel must use the same node, so only the advertised
 // owner serves shard channels.
 func (c *call) routeSlot(slot uint16) string {
+	if c.srv.Settings().Forward && c.row.onValues() && c.view.primaryOf(slot) != nil {
+		return ""
+	}
 	if !c.view.serves(slot) || c.row.access == notKey && !c.view.advertised(slot) {
 		return c.elsewhere(slot)
 	}

@@ -276,7 +276,8 @@ func TestRoutingIsCheap(t *testing.T) {
 	v := threeMembers(1, memberA)
 	cl := &client{nudging: nudging{settled: v.Epoch + 1}}
 	for _, words := range []string{"get bar", "mget bar {bar}x"} {
-		c := &call{view: v, cl: cl, pos: make([]int, 0, 4)}
+		c := &call{srv: new(Server), view: v, cl: cl, pos: make([]int, 0, 4)}
+		c.srv.settings.Store(new(Settings))
 		for _, w := range strings.Fields(words) {
 			c.args = append(c.args, []byte(w))
 		}

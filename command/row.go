@@ -43,8 +43,10 @@ const (
 	endsMulti
 	// ours: not a command of Redis 7.0.
 	ours
-	// alone: needs a node that stands alone.
-	alone
+	// typed: works on collections, so that it needs the log of its slot in a cluster.
+	typed
+	// watches: reads versions that a later command compares.
+	watches
 	// joins: the handler uses nothing but the value of its only key, and is quick, so it can run together
 	// with others: see joined.
 	joins

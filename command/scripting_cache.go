@@ -15,6 +15,7 @@ import (
 type script struct {
 	sha      string
 	size     int
+	text     string
 	code     *lua.Script
 	function string // the function to call, if this is a library
 	rules    rules
@@ -118,7 +119,7 @@ func (s *scripts) learn(text, sha []byte) (*script, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling script (new function): " + clean([]byte(err.Error())))
 	}
-	x := &script{sha: string(sha), size: len(text), code: code}
+	x := &script{sha: string(sha), size: len(text), text: string(text), code: code}
 	if header.Present {
 		x.rules = rulesOf(header.Flags)
 	}

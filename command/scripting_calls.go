@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"sync"
 	"time"
+
+	"github.com/rldb/rldb/resp"
 )
 
 // Call implements lua.Host. It runs a command on the transaction of the script.
@@ -56,8 +58,6 @@ func (x *interpreter) refusal(r *row, known bool) string {
 	switch {
 	case x.only && r.any(write|mayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case r.has(alone) && c.srv.coordinator != nil:
-		return "ERR '" + r.full + "' works only on a node that stands alone: the keys of a cluster are strings"
 	case r.has(denyoom) && !x.allowOOM && c.srv.outOfMemory(c.txn.Scratched()):
 		return errOOM
 	}
@@ -82,10 +82,14 @@ func (x *interpreter) addKeys() error {
 		if tracks {
 			c.remember(k)
 		}
-		switch has := c.txn.Has(k); {
-		case !has && c.srv.coordinator != nil:
+		switch t := c.txn; {
+		case c.srv.coordinator == nil:
+		case t.Len() == 0 || k.Slot != t.KeyAt(0).Slot:
 			c.fail("ERR Script attempted to access a non local key in a cluster node")
 			return nil
+		case t.Replicated() && (!t.Has(k) || c.row.has(typed|write)):
+			t.NeedLog()
+			return errAgain
 		}
 		before := c.txn.Len()
 		key, found := c.txn.More(k)
@@ -111,7 +115,7 @@ func (x *interpreter) decide() error {
 		return errPanicked
 	}
 	switch {
-	case c.srv.coordinator == nil && c.txn.Again():
+	case c.txn.NeedsLog(), !c.txn.Replicated() && c.txn.Again():
 		return errAgain
 	case c.txn.Left() && !c.txn.Unlocked(): // the command is too large for the time with locks
 		return errLeaving
@@ -141,11 +145,11 @@ func (x *interpreter) callWithoutKeys() error {
 			c.w.OK()
 		}
 		return nil
+	case c.srv.coordinator != nil && !c.row.has(anywhere) && (c.database == 0 || !c.row.has(readonly) || !c.txn.Logged()):
+		c.fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
+		return nil
 	case c.row.has(anywhere), c.txn.Unlocked():
 		c.row.run(c)
-		return nil
-	case !x.outer.mayLeave():
-		c.fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
 		return nil
 	}
 	return errLeaving
@@ -158,16 +162,33 @@ type message struct {
 }
 
 // publish sends the messages of a script when it has ended, because it may have to run again before.
+// In a cluster they wait for the end of the command, for the same reason.
 func (x *interpreter) publish() {
-	srv, from := x.outer.srv, x.outer.s
-	if x.outer.w != from.Writer() {
-		from = nil // the script runs outside of the session's turn
+	c := x.outer
+	if c.srv.coordinator == nil {
+		c.srv.publishAll(x.messages, c.inTurn())
+		return
 	}
 	for _, m := range x.messages {
-		if srv.cluster != nil && m.kind == channelTopic {
-			srv.cluster.Publish(m.channel, m.text)
+		c.called.messages = append(c.called.messages, message{m.kind, bytes.Clone(m.channel), bytes.Clone(m.text)})
+	}
+}
+
+// inTurn returns the session if the command runs in its turn, or else nil.
+func (c *call) inTurn() *resp.Session {
+	if c.w != c.s.Writer() {
+		return nil
+	}
+	return c.s
+}
+
+// publishAll sends the messages of a script. from is the session in whose turn that happens, or nil.
+func (s *Server) publishAll(messages []message, from *resp.Session) {
+	for _, m := range messages {
+		if s.cluster != nil && m.kind == channelTopic {
+			s.cluster.Publish(m.channel, m.text)
 		}
-		srv.hub.publish(m.kind, m.channel, m.text, from)
+		s.hub.publish(m.kind, m.channel, m.text, from)
 	}
 }
 
@@ -177,6 +198,8 @@ type called struct {
 	samples []sample
 	lines   [][]byte // for monitors
 	failure []byte   // the last error reply
+
+	messages []message // that are still to be published
 }
 
 // maxCalled bounds what is kept of them. A script that calls more commands has them counted earlier.
@@ -218,7 +241,9 @@ func (a *called) counted(reply []byte) bool {
 func (w *worker) calledByScript(c *call) {
 	w.samples = append(w.samples, c.called.samples...)
 	w.srv.monitors.push(c.s, c.called.lines)
+	w.srv.publishAll(c.called.messages, c.inTurn())
 	c.called.reset()
+	c.called.messages = nil
 	calledPool.Put(c.called)
 	c.called = nil
 }

@@ -3,8 +3,10 @@ package command
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 
+	"github.com/rldb/rldb/lua"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -35,7 +37,7 @@ func functionRows() []row {
 
 // cmdFcall calls a function. Its library may have to be compiled by this interpreter first.
 func cmdFcall(c *call) {
-	library := c.srv.admin.scripts.libraries.find(c.args[1])
+	library := c.library(c.args[1])
 	if library == nil {
 		c.fail("ERR Function not found")
 		return
@@ -54,6 +56,17 @@ func cmdFcall(c *call) {
 			return
 		}
 	}
+}
+
+// library returns the library with a function, or nil. That of the client's own node takes precedence.
+func (c *call) library(function []byte) *library {
+	for i := 0; c.served != nil && i < len(c.served.libraries); i++ {
+		l := c.served.libraries[i]
+		if slices.ContainsFunc(l.functions, func(f lua.Function) bool { return strings.EqualFold(f.Name, string(function)) }) {
+			return l
+		}
+	}
+	return c.srv.admin.scripts.libraries.find(function)
 }
 
 // changeLibraries runs a change of the libraries as a job, because compiling would delay other clients.

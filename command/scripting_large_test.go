@@ -4,7 +4,7 @@ import "testing"
 
 // A script that takes long works on copies of the pages of a large collection.
 func TestLongScriptChangesLargeCollection(t *testing.T) {
-	notByCoordinator(t, "a cluster has no collections")
+	inOneSlot(t)
 	playTable(t, []genericStep{
 		{`EVAL "for i = 1, 20000 do redis.call('RPUSH', KEYS[1], i) end return redis.call('LLEN', KEYS[1])" 1 l`, ":20000"},
 		{`EVAL "for i = 1, 300000 do end redis.call('LSET', KEYS[1], 10000, 'x') return #redis.call('LPOP', 'l', 5000)" 1 l`, ":5000"},

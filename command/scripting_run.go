@@ -20,8 +20,8 @@ import (
 // a command on all keys. It then runs again from the beginning, without locks, and others do not wait
 // for it. If the script is part of an EXEC, all of that runs again.
 //
-// If a script uses a key that it has not declared, the transaction gets that too (replica.Txn.More). A
-// cluster fetches the declared keys before the script begins, so it cannot use others.
+// If a script uses a key that it has not declared, the transaction gets that too (replica.Txn.More). In a
+// cluster the key must be in the slot of the others. There a script that has left keeps the slot to itself.
 
 const (
 	quickTime = 200 * time.Microsecond
@@ -69,6 +69,7 @@ func (c *call) runScript(s *script, n int) {
 		c.called = calledPool.Get().(*called)
 	}
 	c.called.reset()
+	c.called.messages = nil
 	all := &c.srv.admin.scripts
 	x := all.interpreter()
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
@@ -108,7 +109,7 @@ func (x *interpreter) execute(long bool) error {
 
 // mayLeave reports whether a script can run again without locks.
 func (c *call) mayLeave() bool {
-	return c.srv.coordinator == nil && !c.txn.Unlocked()
+	return !c.txn.Replicated() && !c.txn.Unlocked()
 }
 
 // leave makes the command run again without locks, and so the whole EXEC if it is part of one.

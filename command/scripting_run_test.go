@@ -11,7 +11,7 @@ import (
 // TestUndeclaredKeys checks that a script on a node that stands alone can use keys that it has not
 // declared, and commands on all keys.
 func TestUndeclaredKeys(t *testing.T) {
-	notByCoordinator(t, "the keys must be declared")
+	notByCoordinator(t, "scripts cannot flush")
 	c := startAdminNode(t).dial(2)
 	c.do("MSET", "a", "1", "b", "2", "c", "3")
 	for _, tc := range []struct{ script, want string }{
@@ -45,7 +45,7 @@ func TestUndeclaredKeys(t *testing.T) {
 // TestScriptsInTransactions checks that scripts in an EXEC can do what others can: take long, use
 // undeclared keys, and call commands on all keys.
 func TestScriptsInTransactions(t *testing.T) {
-	notByCoordinator(t, "long scripts are ended at once")
+	inOneSlot(t)
 	const long = "for i = 1, 300000 do end "
 	n := startAdminNode(t)
 	c := n.dial(2)
@@ -80,7 +80,7 @@ func TestScriptsInTransactions(t *testing.T) {
 
 // TestScriptsAreAtomic lets clients increment keys by scripts that conflict with each other.
 func TestScriptsAreAtomic(t *testing.T) {
-	notByCoordinator(t, "the keys must be declared")
+	inOneSlot(t)
 	n := startAdminNode(t)
 	const clients, runs = 8, 50
 	var wg sync.WaitGroup
@@ -106,7 +106,7 @@ func TestScriptsAreAtomic(t *testing.T) {
 
 // TestScriptKill checks that a busy script delays nobody, and can be killed until it writes.
 func TestScriptKill(t *testing.T) {
-	notByCoordinator(t, "long scripts are ended at once")
+	notByCoordinator(t, "a long script keeps its slot to itself")
 	n := startAdminNode(t, func(s *Settings) { s.ScriptTime = time.Second })
 	busy, other := n.dial(2), n.dial(2)
 	other.do("SET", "k", "v")
@@ -136,7 +136,7 @@ func TestScriptKill(t *testing.T) {
 
 // TestScriptPublishes checks that a message of a script arrives once, even if the script runs again.
 func TestScriptPublishes(t *testing.T) {
-	notByCoordinator(t, "the keys must be declared")
+	inOneSlot(t)
 	n := startAdminNode(t)
 	subscriber, c := n.dial(2), n.dial(2)
 	subscriber.do("SUBSCRIBE", "news")

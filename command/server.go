@@ -28,6 +28,7 @@ type Settings struct {
 	SlowlogThan      time.Duration // negative: off
 	SlowlogMax       int
 	LatencyThreshold time.Duration // 0: off
+	Forward          bool          // forward: commands go to the owners of their keys, in place of MOVED
 	Nudge            bool          // cluster-nudge: see call.nudge
 	SlotsReplicas    bool          // slots-replicas: CLUSTER SLOTS also returns the other owners
 	RedisVersion     string        // the version that clients see
@@ -154,7 +155,9 @@ func New(o Options) *Server {
 	var rows int
 	s.table, rows = newTable()
 	s.stats.init(rows)
-	s.waits.stats = &s.stats
+	if s.waits.stats = &s.stats; s.coordinator != nil {
+		s.waits.poll = s.poll
+	}
 	s.users.init(s.table.catalog(rows), o.Cluster != nil)
 	s.tracking.srv = s
 	s.evictor.init(s)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestSets(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SADD s 3 1 2 1", ":3"},
 		{"SMEMBERS s", `["1" "2" "3"]`},
 		{"SCARD s", ":3"},
@@ -30,7 +30,7 @@ func TestSets(t *testing.T) {
 }
 
 func TestSetsWithoutKey(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET string v", "+OK"},
 		{"SMEMBERS s", "[]"},
 		{"SCARD s", ":0"},
@@ -51,7 +51,7 @@ func TestSetsWithoutKey(t *testing.T) {
 
 func TestSetsRefuse(t *testing.T) {
 	const notInt = "-ERR value is not an integer or out of range"
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET string v", "+OK"},
 		{"SADD s a", ":1"},
 		{"SADD string a", "-" + errWrongType},
@@ -77,7 +77,7 @@ func TestSetsRefuse(t *testing.T) {
 }
 
 func TestSetCombinations(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SADD a 1 2 3 4", ":4"},
 		{"SADD b 3 4 5", ":3"},
 		{"SADD c 4", ":1"},
@@ -103,7 +103,7 @@ func TestSetCombinations(t *testing.T) {
 }
 
 func TestSetPop(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SADD s a", ":1"},
 		{"SRANDMEMBER s", `"a"`},
 		{"SRANDMEMBER s 2", `["a"]`},
@@ -120,7 +120,7 @@ func TestSetPop(t *testing.T) {
 
 // TestSetsModel compares the combinations of sets with loops over all members.
 func TestSetsModel(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	member := rapid.Map(rapid.IntRange(0, 30), func(n int) string { return fmt.Sprint("m", n) })
 	rapid.Check(t, func(t *rapid.T) {
@@ -168,7 +168,7 @@ func TestSetsModel(t *testing.T) {
 
 // TestSetPopAndRandom checks that random members are members, and that SPOP removes what it returns.
 func TestSetPopAndRandom(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	rapid.Check(t, func(t *rapid.T) {
 		c.do("DEL", "s")
@@ -203,7 +203,7 @@ func TestSetPopAndRandom(t *testing.T) {
 
 // TestCountUpToLimit counts members of which most are in one set only, so that the limit is reached at the end.
 func TestCountUpToLimit(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SADD a 1 2 3 4 5 6 7 8 9 10 text", ":11"},
 		{"SADD b 5 6 7 8 9 10 11 12 13 14 text", ":11"},
 		{"SINTERCARD 2 a b LIMIT 3", ":3"},

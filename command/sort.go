@@ -21,11 +21,11 @@ func sortRows() []row {
 		cats = "set sortedset list dangerous"
 	)
 	return []row{
-		{name: "sort", arity: -2, flags: write | denyoom | movable | alone, first: 1, last: 1, step: 1, keys: sortKeys,
+		{name: "sort", arity: -2, flags: write | denyoom | movable | typed, first: 1, last: 1, step: 1, keys: sortKeys,
 			access: "RO access;unknown RO access;OW update", run: cmdSort, cats: cats,
 			since: "1.0.0", complexity: complexity, syntax: syntax + " [STORE=destination:key]",
 			summary: "Sorts the elements of a list, a set or a sorted set, and returns or stores them."},
-		{name: "sort_ro", arity: -2, flags: readonly | movable | alone, access: "RO access;unknown RO access", run: cmdSort,
+		{name: "sort_ro", arity: -2, flags: readonly | movable | typed, access: "RO access;unknown RO access", run: cmdSort,
 			cats:  cats,
 			since: "7.0.0", complexity: complexity, syntax: syntax,
 			summary: "Returns the sorted elements of a list, a set or a sorted set."},
@@ -78,6 +78,9 @@ func (c *call) sortOptions() sorting {
 		case c.is(i, "BY") && left >= 1:
 			i++
 			by := newKeyPattern(c.args[i])
+			if !by.constant && c.distributed() {
+				c.fail("ERR BY option of SORT denied in Cluster mode.")
+			}
 			if !by.constant && !c.readsAll() {
 				c.fail("ERR BY option of SORT denied due to insufficient ACL permissions.")
 			}
@@ -85,7 +88,10 @@ func (c *call) sortOptions() sorting {
 				o.by = &by
 			}
 		case c.is(i, "GET") && left >= 1:
-			if i++; !c.readsAll() {
+			if i++; c.distributed() {
+				c.fail("ERR GET option of SORT denied in Cluster mode.")
+			}
+			if !c.readsAll() {
 				c.fail("ERR GET option of SORT denied due to insufficient ACL permissions.")
 			}
 			o.gets = append(o.gets, newKeyPattern(c.args[i]))
@@ -98,6 +104,9 @@ func (c *call) sortOptions() sorting {
 	}
 	return o
 }
+
+// distributed reports whether the keys of the database are spread over the nodes of a cluster.
+func (c *call) distributed() bool { return c.srv.coordinator != nil && c.database == 0 }
 
 // limits returns the range of elements to return, of n.
 func (o *sorting) limits(n int64) (from, to int64) {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestSort(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SORT missing", "[]"},
 		{"SADD s 10 9 1 2", ":4"},
 		{"SORT s", `["1" "2" "9" "10"]`},
@@ -35,7 +35,7 @@ func TestSort(t *testing.T) {
 }
 
 func TestSortByOtherKeys(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SADD s 1 2 3", ":3"},
 		{"MSET w1 30 w2 20 w3 10 n1 one n3 three", "+OK"},
 		{"HSET h1 f 5 name a", ":2"},
@@ -58,7 +58,7 @@ func TestSortByOtherKeys(t *testing.T) {
 }
 
 func TestSortErrors(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"SET string v", "+OK"},
 		{"HSET hash a 1", ":1"},
 		{"SORT string", "-" + errWrongType},
@@ -73,7 +73,7 @@ func TestSortErrors(t *testing.T) {
 
 // TestSortModel compares SORT with a sorted slice.
 func TestSortModel(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	rapid.Check(t, func(t *rapid.T) {
 		c.do("DEL", "s")

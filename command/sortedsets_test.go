@@ -8,10 +8,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// playScores is playAlone in RESP2, where scores are strings.
+// playScores is playInOneSlot in RESP2, where scores are strings.
 func playScores(t *testing.T, table []genericStep) {
 	t.Helper()
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	playIn(t, 2, table)
 }
 
@@ -60,7 +60,7 @@ func TestZAddErrors(t *testing.T) {
 }
 
 func TestZScore(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	playIn(t, 2, []genericStep{
 		{"ZADD z 0.1 a 1e22 b 1e16 c -inf d 0x1.8p1 e -1e-5 f", ":6"},
 		{"ZMSCORE z a b c d e f g", `["0.10000000000000001" "1e+22" "10000000000000000" "-inf" "3" "-1.0000000000000001e-05" nil]`},

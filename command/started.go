@@ -60,19 +60,11 @@ func (w *worker) start(c *call) {
 		w.srv.store.Start(x.txn, x)
 		return
 	}
-	x.request = c.cl.request(x.txn, x, c.row.isOverwrite(x.args))
+	x.request = x.call.inCluster(x, x, c.row.flags)
+	x.request.Overwrite = c.row.isOverwrite(x.args)
 	if !x.follow(before) {
 		w.srv.coordinator.Start(&x.request)
 	}
-}
-
-// request returns the request for a transaction in a cluster.
-func (cl *client) request(t *replica.Txn, step replica.Step, overwrite bool) coordinator.Call {
-	x := coordinator.Call{Txn: t, Step: step, Quorum: cl.quorum, Overwrite: overwrite}
-	if t.Writes() {
-		x.Written = cl.writes()
-	}
-	return x
 }
 
 // pendingKey returns key i as a key of a running command.
@@ -173,8 +165,10 @@ func wordBytes(words [][]byte) (n int) {
 // Decide implements replica.Step. It may run on another goroutine. In a cluster it may run again: if
 // no node accepted the decision, or if the value is too large for a quick write. The results of the
 // previous run are dropped then.
-func (x *started) Decide(t *replica.Txn) {
-	c := &x.call
+func (x *started) Decide(t *replica.Txn) { x.call.decideAlone(t) }
+
+// decideAlone is the Decide of a command that has a writer of its own.
+func (c *call) decideAlone(t *replica.Txn) {
 	c.unwait()
 	c.w.Truncate(0)
 	c.failed, c.hits, c.misses, c.versions = false, 0, 0, c.versions[:0]

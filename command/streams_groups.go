@@ -5,7 +5,7 @@ import "github.com/rldb/rldb/collection"
 func streamGroupRow() row {
 	const options = " [ENTRIESREAD=entries-read:integer]"
 	sub := func(name string, arity int, f flag, access string, run handler) row {
-		return row{name: name, arity: arity, flags: write | alone | f, first: 2, access: access, run: run,
+		return row{name: name, arity: arity, flags: write | typed | f, first: 2, access: access, run: run,
 			since: "5.0.0", complexity: "O(1)"}
 	}
 	create := sub("create", -5, denyoom, "RW insert", cmdXGroupCreate)

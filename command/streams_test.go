@@ -8,7 +8,7 @@ import (
 )
 
 func TestStreams(t *testing.T) {
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"XADD s 1-1 a 1", `"1-1"`},
 		{"XADD s 1-* a 2 b 3", `"1-2"`},
 		{"XADD s 5 a 4", `"5-0"`},
@@ -35,7 +35,7 @@ func TestStreams(t *testing.T) {
 
 func TestConsumerGroups(t *testing.T) {
 	const noGroup = "-NOGROUP No such key 's' or consumer group 'other'"
-	playAlone(t, []genericStep{
+	playInOneSlot(t, []genericStep{
 		{"XGROUP CREATE s g $", "-ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to " +
 			"use the MKSTREAM option to create an empty stream automatically."},
 		{"XGROUP CREATE s g $ MKSTREAM", "+OK"},
@@ -63,7 +63,7 @@ func TestConsumerGroups(t *testing.T) {
 
 // TestXRead needs the form of RESP2, in which the reply is no map.
 func TestXRead(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	playIn(t, 2, []genericStep{
 		{"XADD s 1 a 1", `"1-0"`},
 		{"XADD s 2 a 2", `"2-0"`},

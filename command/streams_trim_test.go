@@ -7,7 +7,7 @@ import (
 
 // TestRoughTrim checks that XTRIM with ~ deletes whole blocks, whose size is a setting.
 func TestRoughTrim(t *testing.T) {
-	notByCoordinator(t, "it has only strings")
+	inOneSlot(t)
 	n := newGenericNode(t, 2)
 	set := *n.srv.Settings()
 	set.BlockEntries = 10

@@ -13,6 +13,7 @@ const (
 // TestWaitsForLostStreams removes the stream or the group for which clients wait. The replies are those
 // of redis-server 7.0.
 func TestWaitsForLostStreams(t *testing.T) {
+	notByCoordinator(t, "databases cannot be swapped")
 	lost := map[string]string{
 		"DEL s":                            streamGone,
 		"SET s x":                          streamGone,

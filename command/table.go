@@ -32,7 +32,7 @@ func allRows() []row {
 		for _, r := range group.rows {
 			r.group = cmp.Or(r.group, group.name)
 			if slices.Contains(collectionGroups, r.group) {
-				r.flags |= alone
+				r.flags |= typed
 			}
 			all = append(all, r)
 		}

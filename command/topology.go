@@ -48,6 +48,8 @@ type Cluster interface {
 	// Scores asks the other owners of keys for Server.Score, and waits for them. It returns the lowest score of each
 	// key, or the greatest number if there is none.
 	Scores(order eviction.Order, names [][]byte) []uint64
+	// Wake tells a member that a key has elements for which its clients wait. It calls Server.Wake.
+	Wake(member ring.ID, database uint8, name []byte)
 	// Figures reports the figures of this node's replication.
 	Figures(*metrics.Report)
 	// Repair runs a round of anti-entropy for some slots, or for all if none are given, and waits
@@ -236,6 +238,9 @@ func (s *Server) SetTopology(t *Topology) {
 	if old != nil && old.owned != nil && t.owned != nil && *old.owned != *t.owned { // this node does not learn of changes in slots that it has lost
 		s.InvalidateAll()
 	}
+	for d := range uint8(replica.Databases) { // their slots may have other leaders now
+		s.wakeAt(s.waits.placesIn(d), nil)
+	}
 	if old != nil && old.placeholder {
 		s.starting.end()
 	}
@@ -294,9 +299,9 @@ func (t *Topology) takenSince(old *Topology) taken {
 const seekTimeout = 2 * time.Second
 
 // slots returns the slots whose keys this node shows: those whose primary it is, or the connection's
-// database if it is not in a cluster. A client can add up the results of all primaries.
+// database if that is not 0, or if there is no cluster. A client can add up the results of all primaries.
 func (c *call) slots() *replica.SlotSet {
-	if c.view == nil {
+	if c.view == nil || c.database != 0 {
 		return replica.Database(c.database)
 	}
 	return c.view.mine

@@ -17,7 +17,7 @@ func transactionRows() []row {
 		{name: "discard", arity: 1, flags: base | fast | allowBusy | endsMulti, run: cmdDiscard,
 			since: "2.0.0", complexity: "O(N) with N queued commands.",
 			summary: "Drops the queued commands and the watched keys."},
-		{name: "watch", arity: -2, flags: noTouch | base | fast | allowBusy, first: 1, last: -1,
+		{name: "watch", arity: -2, flags: noTouch | watches | base | fast | allowBusy, first: 1, last: -1,
 			access: "RO", run: cmdWatch, after: watchFound, since: "2.2.0", complexity: "O(1) for every key.",
 			summary: "Makes the next EXEC fail if one of the keys changes before it.", syntax: "key..."},
 		{name: "unwatch", arity: 1, flags: noscript | loading | stale | fast | allowBusy | anywhere, run: cmdUnwatch,

@@ -61,6 +61,7 @@ type exec struct {
 
 	// The current segment.
 	part    []queued
+	further int      // commands after it, if another node has them
 	keys    [][]int  // for each of its commands, the indexes of the keys in the transaction
 	checks  []check  // the watched keys, in the first segment
 	from    int      // where it starts to write
@@ -155,7 +156,7 @@ func (x *exec) segment(part []queued) {
 			c.srv.store.Start(t, x)
 			return
 		}
-		x.request = c.cl.request(t, x, false)
+		x.request = c.inCluster(x, x, x.flags())
 		c.srv.coordinator.Start(&x.request)
 		return
 	}
@@ -178,16 +179,31 @@ func (x *exec) claim(part []queued) {
 	for i := range part {
 		var keys []int
 		if q := &part[i]; q.row.keyed() {
-			q.database = database
+			if x.call.served == nil { // otherwise the client's own node has said so
+				q.database = database
+			}
+			database = q.database
 			x.call.pos, keys = q.row.addKeys(t, database, q.args, x.call.pos[:0], nil)
+			x.call.anchor(q.row.flags, database)
 		} else {
-			database = q.selects(database)
+			database = x.call.srv.selects(q, database)
 		}
 		if x.keys = append(x.keys, keys); x.call.tracks {
 			x.call.track(part[i].row, keys)
 		}
 	}
 	x.call.own(slices.ContainsFunc(part, func(q queued) bool { return q.row.keyed() && x.call.touches(q.row) }))
+}
+
+// flags returns the flags of the segment's commands, as if it had a WATCH for its checks.
+func (x *exec) flags() (has flag) {
+	for _, q := range x.part {
+		has |= q.row.flags
+	}
+	if len(x.checks) > 0 {
+		has |= watches
+	}
+	return has
 }
 
 // mode returns the mode for a segment. Only in a cluster is there a difference between reading and
@@ -214,7 +230,7 @@ func (x *exec) Decide(t *replica.Txn) {
 			w.NullArray()
 			return
 		}
-		w.Array(len(x.part) + len(x.queue))
+		w.Array(len(x.part) + len(x.queue) + x.further)
 	}
 	x.body = w.Len()
 	last := time.Now()
@@ -222,14 +238,14 @@ func (x *exec) Decide(t *replica.Txn) {
 		c := x.next(&x.part[i], x.keys[i])
 		switch {
 		case !c.row.keyed():
-		case x.later != nil:
+		case x.later != nil || c.served != nil:
 			if err := c.decideLate(t); err != nil {
 				x.panicked = err
 			}
 		default:
 			c.decide(t)
 		}
-		if x.left || x.panicked != nil {
+		if x.left || x.panicked != nil || t.NeedsLog() {
 			return
 		}
 		now := time.Now()
@@ -243,7 +259,9 @@ func (x *exec) Done(t *replica.Txn) {
 	srv := x.call.srv
 	x.call.sendEvents(t)
 	t.Trim()
-	srv.wake(t, func() {
+	places := append(srv.waits.placesOf(t), x.call.missed...)
+	x.call.missed = nil
+	srv.wakeAt(places, func() {
 		x.later.Done()
 		srv.inFlight.Done()
 	})

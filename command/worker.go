@@ -186,9 +186,6 @@ func (w *worker) refuse(c *call) string {
 			return refusal
 		}
 	}
-	if r.has(alone) && w.srv.coordinator != nil {
-		return "ERR '" + r.full + "' works only on a node that stands alone: the keys of a cluster are strings"
-	}
 	if cl.multi && r.has(noMulti) {
 		return "ERR Command not allowed inside a transaction"
 	}
@@ -303,8 +300,8 @@ func (w *worker) noteSlow(c *call, took time.Duration) {
 // onKeys runs a command while its keys are locked. If that would have to wait for other nodes, for
 // a disk or for a large value, it starts the command, which ends later.
 func (w *worker) onKeys(c *call) resp.Verdict {
-	w.claim(c)
-	if c.txn.Len() == 0 {
+	c.now, c.txn = w.srv.store.Now(c.wall), w.txn
+	if c.claim(); c.txn.Len() == 0 {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
 	}
@@ -334,14 +331,12 @@ func (w *worker) tried(c *call, mark int) {
 }
 
 // claim starts the transaction of a command and adds its keys.
-func (w *worker) claim(c *call) {
-	c.now = w.srv.store.Now(c.wall)
-	c.txn = w.txn
+func (c *call) claim() {
 	mode := c.row.mode(c.args)
-	if w.srv.coordinator != nil && c.row.has(readonly) {
+	if c.srv.coordinator != nil && c.row.has(readonly) {
 		mode = replica.Read // only this node's own engine can use that a command needs no values
 	}
-	c.txn.Reset(w.srv.store, mode, c.now, c)
+	c.txn.Reset(c.srv.store, mode, c.now, c)
 	if c.row.has(partly) {
 		c.txn.UseParts()
 	}
@@ -349,9 +344,17 @@ func (w *worker) claim(c *call) {
 		c.keys = append(c.keys, c.txn.Key(c.key))
 	} else {
 		c.pos, c.keys = c.row.addKeys(c.txn, c.database, c.args, c.pos, c.keys)
+		c.anchor(c.row.flags, c.database)
 	}
 	if c.own(c.touches(c.row)); c.tracks {
 		c.track(c.row, c.keys)
+	}
+}
+
+// anchor gives a script without declared keys one of its database, so that a cluster knows the slot.
+func (c *call) anchor(has flag, database uint8) {
+	if has&noMandatoryKeys != 0 && database != 0 && c.srv.coordinator != nil && c.txn.Len() == 0 {
+		c.txn.Key(replica.KeyIn(database, nil))
 	}
 }
 
@@ -372,7 +375,9 @@ func (w *worker) ended(c *call, mark int) {
 	w.dependsOn(c.cl, c.txn.Pos(), c.txn.Writes())
 	w.changed += int64(c.txn.Changes())
 	if err := c.txn.Err(); err != nil {
-		c.failInstead(mark, c.srv.unmet(err, c.txn, c.s.TLS()))
+		if c.failInstead(mark, c.srv.unmet(err, c.txn, c.s.TLS())); c.called != nil {
+			c.called.messages = nil
+		}
 		return
 	}
 	if c.row.after != nil && !c.failed {

@@ -93,6 +93,7 @@ type Config struct {
 	NodeTimeout    time.Duration // silence after which a member is suspected, whole milliseconds
 	RepairRate     int64         // most bytes per second for repair
 	RebalanceRate  int64         // most bytes per second for slots that this node gains
+	Forward        bool          // send commands to the owners of their keys
 	ClusterNudge   bool          // tell clients with an old slot map to renew it
 	SlotsReplicas  bool          // CLUSTER SLOTS lists all owners
 

@@ -267,6 +267,9 @@ func clusterKeys(c *Config) []row {
 		{name: "tombstone-quiet", def: "60", kind: seconds(&c.TombstoneQuiet, 1, 86400),
 			doc: "time for which all members must be reachable and idle before deleted and expired keys are forgotten; " +
 				"use less than 60 only in tests, because deleted keys could return; the same on all nodes"},
+		{name: "forward", def: "no", live: true, kind: yesNo{&c.Forward},
+			doc: "send commands to the owners of their keys in place of -MOVED, and allow databases 1 to 15; " +
+				"for clients that know no cluster"},
 		{name: "cluster-nudge", def: "yes", live: true, kind: yesNo{&c.ClusterNudge},
 			doc: "after a change, answer one command of each client that may not know of it with -MOVED"},
 		{name: "slots-replicas", def: "no", live: true, kind: yesNo{&c.SlotsReplicas},

@@ -16,6 +16,7 @@ func TestBackupOfACluster(t *testing.T) {
 		t.Helper()
 		for i := from; i < to; i++ {
 			c.nodes[i%3].mustDoRouted("SET", fmt.Sprint("k", i), fmt.Sprint(i))
+			c.nodes[i%3].mustDoRouted("RPUSH", "list", fmt.Sprint(i))
 		}
 	}
 	backUp := func(n *clusterNode) { must(t, os.CopyFS(n.dir+".backup", os.DirFS(n.dir))) }
@@ -36,6 +37,9 @@ func TestBackupOfACluster(t *testing.T) {
 	}
 	startNodes(c.nodes...)
 	c.waitHealthy(c.nodes...)
+	if f := c.nodes[0].mustDoRouted("RPUSH", "list", "last"); f.str() != fmt.Sprint(keys+1) {
+		t.Errorf("RPUSH answers %q in the restored cluster, want %d", f.raw, keys+1)
+	}
 	for i := range keys {
 		if f := c.nodes[i%3].mustDoRouted("GET", fmt.Sprint("k", i)); f.str() != fmt.Sprint(i) {
 			t.Errorf("k%d is %q in the restored cluster, want %d", i, f.raw, i)

@@ -351,4 +351,3 @@ func (n *clusterNode) waitPrinted(commands, want string) {
 		return err
 	})
 }
-

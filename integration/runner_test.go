@@ -12,6 +12,7 @@ type pair struct {
 	redisAddr, rldbAddr string
 	node                *process // of rldb; nil in TestDifferentialSees
 	auth                string   // the password of both servers, if they have one
+	database            string   // that the connections select, or ""
 	how                 comparisons
 	timeout             time.Duration // for one reply
 	caseFailed          bool          // see caseTimeout
@@ -51,6 +52,9 @@ func (p *pair) open(addr string, proto int) (client, error) {
 		}
 		if proto == 3 {
 			setup = append(setup, []string{"HELLO", "3"})
+		}
+		if p.database != "" {
+			setup = append(setup, []string{"SELECT", p.database})
 		}
 		if i == 0 {
 			setup = append(setup, []string{"FLUSHALL"})

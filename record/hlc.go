@@ -95,6 +95,9 @@ func (c *Clock) Observe(t HLC) (tooFar bool) {
 	return false
 }
 
+// Last returns the latest time that the clock has issued or observed.
+func (c *Clock) Last() HLC { return HLC(c.last.Load()) }
+
 // Milli returns the time that expiry is based on, Unix ms. It never goes back, so an expired key
 // stays expired. Until the node's time is known, it is 0, at which nothing has expired.
 func (c *Clock) Milli() int64 { return c.MilliAt(c.now()) }

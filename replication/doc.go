@@ -2,9 +2,10 @@
 // sees replication.
 //
 // It owns the wiring of its parts. The coordinator carries out commands by quorum,
-// the server answers what other members ask of this node's store, and repair moves
-// records to where they belong. Views of the cluster go in, commands and requests go
-// in, and a status comes out.
+// or through the logs of the slots (package exact). The server answers what
+// other members ask of this node's store, and repair moves records to where they
+// belong. Views of the cluster go in, commands and requests go in, and a status
+// comes out.
 //
 // It must not know sockets, the configuration or the member map: a Transport carries
 // requests, and whoever knows the members hands over a View. A real node and a

@@ -2,6 +2,7 @@ package replication
 
 import (
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/replica"
 )
 
@@ -11,7 +12,8 @@ type Faults struct {
 	Peers      func(Peers) Peers                             // comes between the node and the other members
 	Members    func(coordinator.Members) coordinator.Members // comes between a view and the commands
 	AlwaysRead bool                                          // the node is always current, whatever it has missed
-	OneSource  bool                                          // a node that has lost its data needs only one other copy
+	Logs       exact.Faults
+	OneSource  bool // a node that has lost its data needs only one other copy
 }
 
 func (f *Faults) peers(p Peers) Peers {

@@ -1,14 +1,18 @@
 package replication
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/remote"
 	"github.com/rldb/rldb/replication/repair"
 	"github.com/rldb/rldb/replication/replica"
@@ -26,6 +30,8 @@ type Options struct {
 	Lost    bool          // the node starts without records that it has acknowledged
 	Marks   repair.Keeper // keeps the marks of the data directory; nil: old copies of it are not noticed
 	Timeout time.Duration // of a call to another member
+
+	Logs *Logs // nil: there are only plain strings
 
 	RepairRate    int64         // bytes a second that anti-entropy may move; 0: 32 MiB
 	RebalanceRate int64         // bytes a second that this node fetches when it takes over slots; 0: 32 MiB
@@ -47,6 +53,14 @@ type Options struct {
 	Faults  Faults // for simulations
 }
 
+// Logs are the parameters of the logs of the slots: see exact.Options.
+type Logs struct {
+	Keeper   exact.Keeper
+	Upgraded bool
+	Lost     bool
+	Serve    func(b *coordinator.Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
+}
+
 // Node is one node's part in replication.
 type Node struct {
 	o           Options
@@ -54,6 +68,7 @@ type Node struct {
 	server      *remote.Server
 	coordinator *coordinator.Coordinator
 	repair      *repair.Repair
+	logs        *exact.Log // may be nil
 	gatekeeper  gatekeeper
 
 	view   *View // belongs to the goroutine that calls SetView and Adopt
@@ -79,14 +94,20 @@ func New(o Options) *Node {
 	n.owners.Store(new(owners))
 	n.client = remote.NewClient(o.Transport, o.Transport.NotSent)
 	others := o.Faults.peers(peers{n.client, n})
+	var stale func()
+	if o.Logs != nil {
+		n.logs = n.newLogs()
+		stale = n.logs.Lose
+	}
 	n.repair = repair.New(repair.Options{
 		Store: o.Store, Peers: others, N: o.N, W: o.Faults.sources(o), Sloppy: o.Sloppy,
-		Lost: o.Lost, Marks: o.Marks, Status: o.Faults.status(),
-		Timeout: o.Timeout, Rate: o.RepairRate, RebalanceRate: o.RebalanceRate, Quiet: o.Quiet, Progress: o.Progress,
-		Tasks: o.Tasks, Ages: o.Ages, Wall: o.Wall, Random: o.Random, Log: o.Log,
+		Lost: o.Lost, Marks: o.Marks, Stale: stale, Status: o.Faults.status(),
+		Timeout: o.Timeout, Rate: o.RepairRate, RebalanceRate: o.RebalanceRate, Quiet: o.Quiet,
+		Progress: func(repair.Progress) { n.progressed() },
+		Tasks:    o.Tasks, Ages: o.Ages, Wall: o.Wall, Random: o.Random, Log: o.Log,
 	})
 	n.coordinator = coordinator.New(coordinator.Options{
-		Store: o.Store, Peers: others, R: o.R, W: o.W, Sloppy: o.Sloppy, Tasks: o.Tasks,
+		Store: o.Store, Peers: others, Log: n.logs, R: o.R, W: o.W, Sloppy: o.Sloppy, Tasks: o.Tasks,
 		Random: func(most int64) int64 { return int64(o.Random() % uint64(most)) },
 		Wall:   o.Wall, Ages: o.Ages, General: o.General,
 	})
@@ -94,19 +115,42 @@ func New(o Options) *Node {
 		Store: o.Store, Repair: n.repair, Publish: o.Publish, Observe: o.Observe,
 		Tasks: o.Tasks, Now: o.Ages, Log: o.Log,
 	})
-	n.gatekeeper = gatekeeper{gate: o.Store.RingGate(), tasks: o.Tasks}
-	if o.Progress != nil {
-		n.gatekeeper.raised = func() { o.Progress(n.repair.Progress()) }
-	}
+	n.gatekeeper = gatekeeper{gate: o.Store.RingGate(), tasks: o.Tasks, raised: n.progressed}
 	return n
 }
 
-// Start starts repair.
-func (n *Node) Start() { n.repair.Start() }
+func (n *Node) newLogs() *exact.Log {
+	o := &n.o
+	return exact.New(exact.Options{
+		Store: o.Store, Transport: o.Transport, Keeper: o.Logs.Keeper, Upgraded: o.Logs.Upgraded, Lost: o.Logs.Lost,
+		Timeout: cmp.Or(o.Timeout, 500*time.Millisecond), ClaimLife: cmp.Or(o.Quiet, time.Minute), Serve: o.Logs.Serve,
+		Read: func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
+			return n.coordinator.ReadPlain(t, keys)
+		},
+		Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
+	})
+}
+
+// progressed reports the progress with a change of the ring.
+func (n *Node) progressed() {
+	if n.o.Progress != nil {
+		n.o.Progress(n.Progress())
+	}
+}
+
+// Start starts repair and the logs.
+func (n *Node) Start() {
+	if n.repair.Start(); n.logs != nil {
+		n.logs.Start()
+	}
+}
 
 // Close stops the node, and waits for what it has begun. No command or request may follow.
 func (n *Node) Close() {
 	n.gatekeeper.close()
+	if n.logs != nil {
+		n.logs.Close()
+	}
 	n.coordinator.Close()
 	n.repair.Close()
 }
@@ -119,8 +163,17 @@ func Handles(message []byte) bool { return len(message) > 0 && message[0] >= rem
 
 // Handle answers a request of another member: see remote.Server.Handle.
 func (n *Node) Handle(from ring.ID, born time.Duration, request []byte, answer func([]byte, error)) {
-	n.server.Handle(from, born, request, answer)
+	switch {
+	case n.logs != nil && exact.Handles(request):
+		n.logs.Handle(from, request, answer)
+	case n.logs != nil && n.logs.Excludes(from):
+		answer(nil, errOldMember)
+	default:
+		n.server.Handle(from, born, request, answer)
+	}
 }
+
+var errOldMember = errors.New("this cluster has data that needs a later version of rldb: upgrade the node that asks")
 
 // Idle must be called when no further request has arrived for now.
 func (n *Node) Idle() { n.server.Idle() }

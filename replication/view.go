@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/repair"
 	"github.com/rldb/rldb/ring"
 )
@@ -16,6 +17,8 @@ type View struct {
 	// and until enough members use the new one. nil: there is none.
 	Second *ring.Ring
 	Moving bool // Second is the ring that the change leads to
+
+	Primary func(slot uint16) ring.ID // the member that clients are sent to, or zero; nil: the first owner
 
 	Followed bool      // all members that answer use the decision
 	Alone    bool      // the cluster has only ever had this member
@@ -48,7 +51,17 @@ func (n *Node) SetView(v *View) {
 	if v.Moving {
 		out.Next = o.next
 	}
-	n.repair.SetView(out)
+	if n.repair.SetView(out); n.logs == nil {
+		return
+	}
+	primary := v.Primary
+	if primary == nil {
+		primary = func(uint16) ring.ID { return ring.ID{} }
+	}
+	n.logs.SetView(&exact.View{
+		Cluster: v.Cluster, Self: v.Self, Decision: v.Decision, Members: out.Members, Gone: v.Gone, Primary: primary,
+		Owners: o.Owners, Next: o.Second, Moving: v.Moving && v.Second != nil, Settled: v.Second == nil, Alone: out.Alone,
+	})
 }
 
 // Adopt makes commands use the latest view. Soon afterwards the store rejects requests that were routed by an older

@@ -9,6 +9,7 @@ import (
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication"
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/replica"
 )
 
@@ -28,6 +29,8 @@ type Bugs struct {
 	OneRing     bool // during a change, writes need copies in the current ring only
 	WallClock   bool // expiry depends on the wall clock
 	TailCounts  bool // a node counts as complete after a power loss
+
+	Logs exact.Faults
 }
 
 // reapedAfter is the age from which ReapByAge and ShortenEach take effect. badEvery is how often
@@ -124,7 +127,7 @@ func (shortenAll) Done(*replica.Records) {}
 // between returns the faults that are planted between the parts of a process.
 func (b *Bugs) between(p *process) replication.Faults {
 	return replication.Faults{
-		AlwaysRead: b.CountAll, OneSource: b.OneSource,
+		AlwaysRead: b.CountAll, OneSource: b.OneSource, Logs: b.Logs,
 		Peers: func(others replication.Peers) replication.Peers { return &badPeers{others, p, b} },
 		Members: func(m coordinator.Members) coordinator.Members {
 			if b.OneRing {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/rldb/rldb/replication/exact"
 )
 
 // planted are faults, and what the checks say of each.
@@ -31,6 +33,24 @@ var planted = []struct {
 	{"a cap in Merge", func(o *Options) { o.Bugs.CapInMerge = true }, []string{"is lost"}, 40},
 	{"W over one ring during a change", func(o *Options) { o.Sloppy, o.Changes, o.Bugs.OneRing = false, true, true }, []string{"missed", "went back", "is lost"}, 400},
 	{"expiry by the wall clock", func(o *Options) { o.Bugs.WallClock = true }, []string{"expired value", "time to live is off"}, 20},
+	{"a follower ignores its promise", inLogs(exact.Faults{NoPromise: true}), brokenLogs, 400},
+	{"a deposed leader runs its commands again", inLogs(exact.Faults{NoHistory: true}), brokenLogs, 400},
+	{"a leader reads without asking", inLogs(exact.Faults{NoConfirm: true}), brokenLogs, 400},
+	{"an owner without its log counts", inLogs(exact.Faults{LostCounts: true}), brokenLogs, 400},
+	{"the logs use one ring during a change", inLogs(exact.Faults{OneRing: true}), brokenLogs, 400},
+	{"a key enters the log with the leader's value", inLogs(exact.Faults{NoPlainCheck: true}), brokenLogs, 400},
+}
+
+// brokenLogs are what the checks say of faults in the logs.
+var brokenLogs = []string{"not linearizable", "missed", "went back"}
+
+// inLogs plants faults in the logs of a cluster with strict quorums.
+func inLogs(f exact.Faults) func(*Options) {
+	return func(o *Options) {
+		*o = OptionsWithLogs(o.Seed)
+		o.Sloppy, o.Pace, o.Bugs.Logs = false, 400*time.Millisecond, f
+		o.Wipes, o.Changes = f.LostCounts, f.OneRing
+	}
 }
 
 // TestPlantedFaultsAreFound: within some seeds, each.

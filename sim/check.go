@@ -9,7 +9,6 @@ import (
 
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
-	"github.com/rldb/rldb/ring"
 )
 
 // copyOf returns the record that a node has of a key, or nil.
@@ -24,7 +23,7 @@ func (n *node) copyOf(key string) []byte {
 // ownersOf returns the nodes that own a key.
 func (c *cluster) ownersOf(key string) (all []*node) {
 	r := c.council.news().rings.Current
-	for _, i := range r.Owners(ring.Slot([]byte(key))) {
+	for _, i := range r.Owners(keyOf(key).Slot) {
 		for _, n := range c.nodes {
 			if n.id == r.Members()[i].ID {
 				all = append(all, n)
@@ -50,6 +49,9 @@ func (c *cluster) difference() string {
 				return fmt.Sprintf("n%d holds %s, which is not its own: %s", n.number, key, describe(own))
 			}
 		}
+	}
+	if c.o.Logs {
+		return c.logDifference()
 	}
 	return ""
 }

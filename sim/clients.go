@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/rldb/rldb/ring"
 )
 
 // clients simulates clients that work on a few keys of each sort. All values are different.
@@ -20,6 +18,7 @@ type clients struct {
 	until time.Duration
 	last  map[string]*operation // the last show of each key that succeeded
 	puts  map[string]int        // number of puts without a context since then
+	items map[string][]int      // those that clients have tried to add to each object
 	count int
 }
 
@@ -31,7 +30,7 @@ var keySorts = []struct {
 
 // work starts the clients.
 func (c *cluster) work(until time.Duration) {
-	x := &clients{c: c, until: until, last: map[string]*operation{}, puts: map[string]int{}}
+	x := &clients{c: c, until: until, last: map[string]*operation{}, puts: map[string]int{}, items: map[string][]int{}}
 	for range c.o.Clients {
 		c.w.after(c.w.between(0, 50*time.Millisecond), x.next)
 	}
@@ -55,7 +54,7 @@ func (x *clients) begin(o *operation, then func()) bool {
 	w := x.c.w
 	var all []*process
 	for _, n := range x.c.nodes {
-		if p := n.process; p != nil && p.time.ready() && (p.owns(ring.Slot([]byte(o.keys[0]))) || w.one(20)) {
+		if p := n.process; p != nil && p.time.ready() && (p.owns(keyOf(o.keys[0]).Slot) || w.one(20)) {
 			all = append(all, p)
 		}
 	}
@@ -75,6 +74,9 @@ func (x *clients) begin(o *operation, then func()) bool {
 // draw returns a random operation.
 func (x *clients) draw() *operation {
 	w := x.c.w
+	if x.c.o.Logs && w.one(2) {
+		return x.object()
+	}
 	total := 0
 	for _, s := range keySorts {
 		total += s.weight

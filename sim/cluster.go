@@ -28,6 +28,7 @@ type Options struct {
 	Lull      bool          // there is a pause between faults
 	Changes   bool          // members join and leave
 	Long      bool          // the coordinator does not use its quick ways
+	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	MostSpent int           // number of entries in a version vector that no value needs and that are kept
 	Bugs      Bugs          // planted faults
 	Trace     io.Writer     // gets the trace, if not nil
@@ -45,6 +46,15 @@ func OptionsOf(seed uint64) Options {
 	}
 	if o.Lull = r.IntN(3) == 0; o.Lull {
 		o.Work += lullTime
+	}
+	return o
+}
+
+// OptionsWithLogs is OptionsOf for a run with logs. Every fourth one has five copies.
+func OptionsWithLogs(seed uint64) Options {
+	o := OptionsOf(seed)
+	if o.Logs, o.Think = true, o.Think/2; seed/8%4 == 3 {
+		o.Nodes, o.N, o.R, o.W = max(o.Nodes, 5), 5, 3, 3
 	}
 	return o
 }
@@ -67,6 +77,8 @@ type cluster struct {
 	history *history
 	harm    *harm
 	council *council
+
+	undecided int // see Result
 }
 
 // Result is the result of a run.
@@ -81,6 +93,7 @@ type Result struct {
 	// The numbers of dead records that were deleted, and of long ones that were shortened, before everything was
 	// healed. They are those of the processes that ran then.
 	Reaped, Shortened int64
+	Undecided         int // number of histories for which the search for an order has taken too long
 	Lost              int // number of transactions that power losses have undone
 }
 
@@ -102,10 +115,16 @@ func Run(o Options) Result {
 		}
 	}
 	c.harm.end()
-	if c.settle() {
+	switch {
+	case !c.settle():
+	case o.Logs:
+		c.checkLogs()
+		c.checkTidy()
+	default:
 		c.check()
 		c.checkReaped()
 	}
+	r.Undecided = c.undecided
 	r.Faults, r.Sum, r.Lines, r.Tail, r.Took = c.w.faults, t.sum, t.lines, t.last(shownLines), c.w.now
 	for _, x := range c.history.ops {
 		r.Ops++
@@ -203,7 +222,7 @@ func (c *cluster) unsettled() string {
 		case !n.in:
 		case p == nil:
 			return fmt.Sprintf("n%d is down", n.number)
-		case !p.replication.Current():
+		case !p.replication.Current() || c.o.Logs && p.replication.Status().Repair.CatchingUp:
 			return fmt.Sprintf("n%d is not current: %s", n.number, p.replication.Status().Repair.Reason)
 		case len(p.ops) > 0:
 			return fmt.Sprintf("n%d has not ended %v", n.number, p.ops[0])

@@ -21,6 +21,7 @@ type disk struct {
 	lost   int    // number of transactions that power losses have undone
 	whole  string // the content of repair.CompletenessFile, which is synced when it is written
 	marks  []byte
+	logs   file // the state of the logs
 }
 
 func newDisk() *disk { return &disk{slots: map[uint16][]stored{}} }
@@ -33,9 +34,19 @@ func (d *disk) Save(b []byte) error {
 	return nil
 }
 
+// file implements exact.Keeper.
+type file []byte
+
+func (f *file) Load() ([]byte, error) { return *f, nil }
+
+func (f *file) Save(b []byte) error {
+	*f = b
+	return nil
+}
+
 // copied returns a backup of the disk.
 func (d *disk) copied() *disk {
-	c := &disk{slots: map[uint16][]stored{}, keys: d.keys, bytes: d.bytes, whole: d.whole, marks: d.marks}
+	c := &disk{slots: map[uint16][]stored{}, keys: d.keys, bytes: d.bytes, whole: d.whole, marks: d.marks, logs: d.logs}
 	for slot, list := range d.slots {
 		c.slots[slot] = slices.Clone(list)
 	}
@@ -60,7 +71,7 @@ type undone struct {
 // find returns the index of a key in its slot, or the index at which it would be inserted.
 func (d *disk) find(k *engine.Key) (i int, found bool) {
 	return slices.BinarySearchFunc(d.slots[k.Slot], k, func(s stored, k *engine.Key) int {
-		return cmp.Or(cmp.Compare(s.key.Hash, k.Hash), bytes.Compare(s.key.Name, k.Name))
+		return cmp.Or(cmp.Compare(s.key.Space, k.Space), cmp.Compare(s.key.Hash, k.Hash), bytes.Compare(s.key.Name, k.Name))
 	})
 }
 
@@ -163,11 +174,9 @@ func (s *store) do(t *engine.Txn) {
 			t.Err = engine.ErrTooLarge
 			return
 		}
-		if at, found := s.d.find(k); found {
-			e := &s.d.slots[k.Slot][at]
-			t.Old[i] = engine.Entry{Found: true, Meta: e.meta, Value: e.data}
-		}
+		t.Old[i], _ = s.Entry(t, *k, true)
 	}
+	t.Source = s
 	t.Step.Decide(t)
 	t.Pos = s.d.pos
 	if t.Mode == engine.Read {
@@ -185,6 +194,18 @@ func (s *store) do(t *engine.Txn) {
 	s.apply(t)
 }
 
+// Entry implements engine.Source.
+func (s *store) Entry(t *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+	e, _ := s.d.Get(k)
+	return e, true
+}
+
+// Upgrade implements engine.Source.
+func (s *store) Upgrade() error { return nil }
+
+// Upgraded implements engine.Upgrader.
+func (s *store) Upgraded() bool { return s.d.logs != nil }
+
 func (s *store) apply(t *engine.Txn) {
 	var undo []undone
 	for i := range t.New {
@@ -194,7 +215,7 @@ func (s *store) apply(t *engine.Txn) {
 			e := &stored{key: *k, meta: n.Meta, data: slices.Concat(n.Head, n.Body)}
 			e.key.Name = bytes.Clone(k.Name)
 			undo = append(undo, s.d.put(k, e))
-			if s.seen != nil {
+			if s.seen != nil && k.Space == 0 {
 				s.seen(k, e.data)
 			}
 		case engine.Delete:
@@ -233,7 +254,7 @@ func (s *store) scan(x *engine.Scan) {
 		return
 	}
 	for _, e := range s.d.slots[x.Slot] {
-		if e.key.Hash < x.From {
+		if e.key.Space != x.Space || e.key.Hash < x.From {
 			continue
 		}
 		found := engine.Entry{Found: true, Meta: e.meta}
@@ -277,17 +298,26 @@ func (s *store) syncNow() {
 	}
 }
 
-// Len implements engine.Engine. Members of a cluster use only space 0.
-func (s *store) Len(slot uint16, _ uint8) int64 { return int64(len(s.d.slots[slot])) }
+// Len implements engine.Engine.
+func (s *store) Len(slot uint16, space uint8) int64 {
+	if len(s.d.slots[slot]) == 0 {
+		return 0
+	}
+	from, _ := s.d.find(&engine.Key{Slot: slot, Space: space})
+	end, _ := s.d.find(&engine.Key{Slot: slot, Space: space + 1})
+	return int64(end - from)
+}
 
 // Drop implements engine.Engine.
-func (s *store) Drop(slot uint16, _ uint8) error {
+func (s *store) Drop(slot uint16, space uint8) error {
 	if s.closed {
 		return engine.ErrClosed
 	}
 	var undo []undone
-	for len(s.d.slots[slot]) > 0 {
-		undo = append(undo, s.d.put(&s.d.slots[slot][0].key, nil))
+	for _, e := range slices.Clone(s.d.slots[slot]) {
+		if e.key.Space == space {
+			undo = append(undo, s.d.put(&e.key, nil))
+		}
 	}
 	s.d.pos++
 	s.d.undo = append(s.d.undo, undo)

@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/remote"
 )
 
@@ -87,7 +88,7 @@ func (n *network) send(m message) {
 		w.tell("n%d>n%d %v %s #%d %d bytes, takes %v", m.from, m.to, m.kind, m.about, m.id, len(m.data), d)
 	}
 	w.after(d, func() { n.arrive(m) })
-	if w.one(n.dup) && m.kind >= call && m.kind != reset && !m.conditional() {
+	if w.one(n.dup) && m.kind >= call && m.kind != reset && !m.conditional() && !m.forwards() {
 		w.after(d+n.delay(&m), func() { n.arrive(m) })
 	}
 }
@@ -99,6 +100,9 @@ func (m *message) conditional() bool {
 	const at = 10 // after the kind, the version and the number of the ring
 	return m.kind == call && len(m.data) > at && m.data[0] == remote.KindWrite && m.data[at] == 1
 }
+
+// forwards reports whether a message has commands for another node. They are never duplicated either.
+func (m *message) forwards() bool { return m.kind == call && exact.Forwards(m.data) }
 
 func (n *network) delay(m *message) time.Duration {
 	w := n.w

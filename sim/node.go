@@ -130,17 +130,28 @@ func (p *process) replicate(log *slog.Logger) {
 		Log: log, Publish: func(channel, message []byte) {}, Observe: func(t record.HLC) { p.clock.Observe(t) },
 		General: o.Long, Faults: bugs.between(p),
 	}
+	if o.Logs {
+		// A newcomer has never been in another cluster here, so it cannot tell by that that it has lost nothing.
+		own.Logs = &replication.Logs{Keeper: &n.disk.logs, Serve: p.serve, Lost: n.disk.logs != nil && !p.intact()}
+	}
 	if bugs.NoMarks {
 		own.Marks = nil
 	}
+	p.atOnce = true
 	p.replication = replication.New(own)
+	p.atOnce = false
 }
 
 // complete reports whether the disk has everything that the node has acknowledged, by the rule of
 // main.
 func (p *process) complete() bool {
+	return p.store.Stats().Keys > 0 && p.intact()
+}
+
+// intact reports whether the disk says that it has lost nothing.
+func (p *process) intact() bool {
 	n := p.node
-	return p.store.Stats().Keys > 0 && (repair.IsComplete(n.disk.whole, strconv.Itoa(n.boot)) || n.o.Bugs.TailCounts)
+	return repair.IsComplete(n.disk.whole, strconv.Itoa(n.boot)) || n.o.Bugs.TailCounts
 }
 
 // keepWhole notes on the disk whether the node lacks data.

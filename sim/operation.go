@@ -58,6 +58,12 @@ type operation struct {
 	vector  record.Vector
 	then    func() // is called at the end, if not nil
 	wrote   bool   // it has decided to write
+
+	item, result int // of an operation on an object
+
+	// These are set in the copy that another node runs.
+	batch  *coordinator.Batch
+	served func(*replica.Txn)
 }
 
 const forever = time.Duration(1<<63 - 1)
@@ -76,6 +82,9 @@ func (o *operation) String() string {
 	if o.values != nil {
 		fmt.Fprintf(&b, " = %s", strings.Join(o.values, " "))
 	}
+	if o.item != 0 {
+		fmt.Fprint(&b, " ", o.item)
+	}
 	if o.of != nil {
 		fmt.Fprintf(&b, " over what #%d saw", o.of.number)
 	}
@@ -86,6 +95,9 @@ func (o *operation) String() string {
 	fmt.Fprintf(&b, ") %s", o.end)
 	if o.seen != nil {
 		fmt.Fprintf(&b, ", saw %q", o.seen)
+	}
+	if isObject(o.keys[0]) && o.end == ok {
+		fmt.Fprint(&b, ": ", o.result)
 	}
 	return b.String()
 }
@@ -133,23 +145,30 @@ func (o *operation) saw(r record.Versioned) {
 func (o *operation) transact() {
 	p := o.at
 	mode := engine.Write
-	if o.verb == get {
+	if o.verb == get || o.verb == size {
 		mode = engine.Read
 	}
 	o.now, o.settled = p.node.o.Bugs.now(p), p.time.last.Settled
-	if o.ttl > 0 {
+	if o.ttl > 0 && o.expire == 0 {
 		o.expire = o.now + o.ttl.Milliseconds()
 	}
 	t := new(replica.Txn)
 	t.Reset(p.store, mode, o.now, nil)
 	for _, k := range o.keys {
-		t.Key(replica.KeyOf([]byte(k)))
+		t.Key(keyOf(k))
 	}
-	p.replication.Coordinator().Start(&coordinator.Call{Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex})
+	p.replication.Coordinator().Start(&coordinator.Call{
+		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch,
+		Collections: isObject(o.keys[0]), Looks: isObject(o.keys[0]), Anywhere: p.node.o.Logs && o.number%2 == 0,
+	})
 }
 
 // Decide implements replica.Step.
 func (o *operation) Decide(t *replica.Txn) {
+	if isObject(o.keys[0]) {
+		o.decideObject(t)
+		return
+	}
 	if o.verb != set && o.verb != setex && o.end == under {
 		o.seen = make([][]string, len(o.keys))
 		for i := range o.keys {
@@ -175,6 +194,10 @@ func (o *operation) Decide(t *replica.Txn) {
 
 // Done implements replica.Step.
 func (o *operation) Done(t *replica.Txn) {
+	if o.served != nil {
+		o.served(t)
+		return
+	}
 	if t.Err() != nil || t.Pos() == 0 {
 		o.over(t.Err())
 		return
@@ -207,7 +230,7 @@ func outcomeOf(v verb, err error) outcome {
 	switch {
 	case err == nil:
 		return ok
-	case v == get || v == show:
+	case v == get || v == show || v == size:
 		return no
 	case errors.Is(err, coordinator.ErrMoved):
 		return maybe // it may have reached some nodes before the slot moved

@@ -15,13 +15,20 @@ var (
 	oneSeed    = flag.Int64("seed", -1, "run this seed alone, and print its trace")
 	seeds      = flag.Int("seeds", 0, "how many seeds TestSeeds runs; 0: as many as are short")
 	wipes      = flag.Bool("wipes", false, "with -seed: disks are wiped more often, as where faults are planted")
+	withLogs   = flag.Bool("logs", false, "with -seed: the slots have logs")
 	plantedToo = flag.Bool("planted", false, "look for planted faults under the race detector, too")
 	first      = flag.Uint64("first", 0, "the first one of them")
 )
 
 // TestSeeds runs many clusters: whatever is done to them, nothing that was acknowledged is lost, and all that the package
 // checks holds.
-func TestSeeds(t *testing.T) {
+func TestSeeds(t *testing.T) { runSeeds(t, OptionsOf, shortRun) }
+
+// TestSeedsWithLogs is TestSeeds for clusters whose slots have logs: the histories of counters and collections are
+// linearizable, and so are those of strings with strict quorums.
+func TestSeedsWithLogs(t *testing.T) { runSeeds(t, OptionsWithLogs, max(shortRun/4, 2)) }
+
+func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 	if *oneSeed >= 0 {
 		t.Skip("TestSeed runs one")
 	}
@@ -31,10 +38,12 @@ func TestSeeds(t *testing.T) {
 	case os.Getenv("RLDB_SOAK") != "":
 		n = longRun
 	default:
-		n = shortRun
+		n = short
 	}
 	harm, ops, ok, lost, reaped, shortened := map[string]int{}, 0, 0, 0, int64(0), int64(0)
-	each(*first, n, OptionsOf, func(o *Options, r *Result) bool {
+	undecided := 0
+	each(*first, n, of, func(o *Options, r *Result) bool {
+		undecided += r.Undecided
 		for what, n := range r.Harm {
 			harm[what] += n
 		}
@@ -45,6 +54,9 @@ func TestSeeds(t *testing.T) {
 		return true
 	})
 	t.Logf("%d runs: %d of %d operations were answered OK; %v; %d transactions were lost with their machines' power; %d records were reaped meanwhile, %d shortened", n, ok, ops, harm, lost, reaped, shortened)
+	if undecided > 0 {
+		t.Logf("%d histories had too many unknown outcomes to be checked", undecided)
+	}
 	if ok < ops/2 {
 		t.Errorf("%d of %d operations were answered OK", ok, ops)
 	}
@@ -99,6 +111,9 @@ func TestSeed(t *testing.T) {
 		t.Skip("no -seed is given")
 	}
 	o := OptionsOf(uint64(*oneSeed))
+	if *withLogs {
+		o = OptionsWithLogs(o.Seed)
+	}
 	o.Trace = os.Stdout
 	if *wipes {
 		o.Wipes, o.Pace = true, 400*time.Millisecond
@@ -113,7 +128,9 @@ func TestSeed(t *testing.T) {
 // TestTheSameSeedIsTheSameRun, byte for byte of its trace.
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed := range uint64(min(6, shortRun/2)) {
-		a, b := Run(OptionsOf(seed)), Run(OptionsOf(seed))
+		o := OptionsOf(seed)
+		o.Logs = seed%2 == 1
+		a, b := Run(o), Run(o)
 		if a.Sum != b.Sum || a.Lines != b.Lines || a.Tail != b.Tail {
 			t.Errorf("seed %d: %d lines, sum %x; then %d lines, sum %x", seed, a.Lines, a.Sum, b.Lines, b.Sum)
 		}

@@ -35,9 +35,10 @@ func (c *Coordinator) Clear(slots *replica.SlotSet) (int64, error) {
 		}
 	}
 	var err error
+	x.done.keys, err = c.clearLogged(all)
 	for some := range slices.Chunk(all, clearSlots) {
-		if err = x.clearSlots(some); err != nil {
-			break
+		if err == nil {
+			err = x.clearSlots(some)
 		}
 	}
 	x.awaitPages(0)
@@ -115,7 +116,7 @@ func (x *clearing) startPage(keys []engine.Key, readFirst bool) {
 				return
 			}
 			w := newOverwrite(r, keys, x.decide)
-			w.readFirst = readFirst
+			w.readFirst, w.clears = readFirst, true
 			err = w.runAlone(nil)
 			done(cleared{int64(len(w.records)), w.stored, w.pos, err})
 			w.countRest()

@@ -62,12 +62,20 @@ func (d *conditional) decide() (result, error) {
 	hlc := d.c.dot(d.slot, 0).HLC // from before the read
 	now := d.call.Txn.Now()
 	r, err := d.covering().read(d.keys, now)
-	if err != nil {
+	switch {
+	case (r.logged || d.c.follows(d.keys)) && d.call.Frees: // its logged value is evicted by itself
+		return r, err
+	case r.logged || d.c.follows(d.keys):
+		return r, errLogged
+	case err != nil:
 		return r, err
 	}
 	d.route, d.since, d.pos = r.route, r.since, r.pos
 	d.call.Txn.Begin(d.call.Step)
-	changes, _ := d.call.decide(r.found)
+	changes, err := d.call.decide(r.found)
+	if err != nil {
+		return r, err
+	}
 	nothing := func(y change) bool {
 		f := &r.found[y.key]
 		return y.deletes && !f.damaged && f.record.Reapable(now) && (!d.call.Frees || len(f.record.Values) == 0)
@@ -187,7 +195,7 @@ func (d *conditional) storeHere() (accepted bool) {
 		accepted, x.Origin = !d.c.old(d.since), d.origin
 		for i, seen := range seen {
 			w, err := x.Versioned(i)
-			accepted = accepted && (err != nil || w.Accepts(seen))
+			accepted = accepted && !x.Logged(i) && (err != nil || w.Accepts(seen))
 		}
 		for i := range d.records {
 			if accepted {

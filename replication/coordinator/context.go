@@ -19,7 +19,7 @@ type Got struct {
 // Get reads a whole record by quorum (RLDB.GET).
 func (c *Coordinator) Get(k engine.Key, q Quorum, done func(Got)) {
 	c.counts.Reads.Add(1)
-	c.readOne(k, q, true, func(r result, err error) {
+	c.readOne(k, q, true, func(r result, _ record.Value, err error) {
 		if err == nil {
 			err = r.uncertain(c.milli())
 		}
@@ -27,19 +27,27 @@ func (c *Coordinator) Get(k engine.Key, q Quorum, done func(Got)) {
 	})
 }
 
-// readOne reads a key after the earlier writes of it, and calls f in the task that has read it.
-func (c *Coordinator) readOne(k engine.Key, q Quorum, plain bool, f func(result, error)) {
+// readOne reads a key after the earlier writes of it, and calls f in the task that has read it. If the key has a string
+// in the log, that is among the values of the record.
+func (c *Coordinator) readOne(k engine.Key, q Quorum, plain bool, f func(_ result, logged record.Value, _ error)) {
 	r, err := c.routeOf(k.Slot, q, plain)
+	if k.Space != 0 {
+		err = errDatabase
+	}
 	if err != nil {
-		f(result{found: make([]found, 1)}, err)
+		f(result{found: make([]found, 1)}, record.Value{}, err)
 		return
 	}
 	k.Name = bytes.Clone(k.Name)
 	r.readInTurn([]engine.Key{k}, c.milli(), func(r result, err error) {
+		var logged record.Value
+		if r.logged {
+			r, logged, err = r.withLogged()
+		}
 		if err == nil && r.found[0].damaged {
 			err = r.found[0].err
 		}
-		f(r, err)
+		f(r, logged, err)
 	})
 }
 
@@ -77,7 +85,10 @@ func (c *Coordinator) Delete(k engine.Key, context record.Vector, q Quorum, w *W
 // start reads the key first, because the context may have been overtaken on another node. Then it writes over the
 // result.
 func (m *contextWrite) start(k engine.Key, q Quorum, written *Written, done func(error)) {
-	m.c.readOne(k, q, false, func(r result, err error) {
+	m.c.readOne(k, q, false, func(r result, logged record.Value, err error) {
+		if err == nil && logged.Type != record.String {
+			err = errCollection
+		}
 		if err == nil && m.overtaken(&r.found[0].record) {
 			err = ErrStale
 		}
@@ -86,7 +97,12 @@ func (m *contextWrite) start(k engine.Key, q Quorum, written *Written, done func
 			return
 		}
 		w := newOverwrite(r.route, r.keys, m.decide)
-		w.read, w.since = r.found, r.since
+		w.read, w.since, w.logged = r.found, r.since, r.logged
+		if f := &r.found[0].record; m.deletes && m.context.Has(logged.Dot) {
+			w.replaces = logged.Dot.HLC
+		} else if m.deletes { // it stays in the log, and must not get there again
+			f.Values = slices.DeleteFunc(f.Values, func(v record.Value) bool { return v.Dot == logged.Dot })
+		}
 		err = w.runAlone(written)
 		m.c.counts.SiblingsDropped.Add(int64(m.dropped))
 		if m.siblings > 1 {

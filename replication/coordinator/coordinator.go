@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"container/list"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/quorum"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/task"
@@ -36,10 +38,11 @@ type (
 	State = quorum.State
 )
 
-// Options are the parameters of New. All are required, except those that may be false.
+// Options are the parameters of New. All are required, except those that may be false or nil.
 type Options struct {
 	Store  *replica.Store
 	Peers  Peers
+	Log    *exact.Log // nil: there are only plain strings
 	R, W   int
 	Sloppy bool
 	Tasks  task.Tasks
@@ -117,6 +120,18 @@ type Call struct {
 	// Found is the result of a read of one key. Known is the result of another read with the same quorum, which began
 	// when this one had arrived already. If this node still has that version, no other node is asked.
 	Found, Known Found
+
+	// Collections says that the step is one on collections. Looks says that it must go the way of the commands that look
+	// before they write, even if it only reads.
+	Collections, Looks bool
+	Command            Command // for another node, which may have to run it in place of the step
+	Anywhere           bool    // it is sent to an owner if this node is none
+	Batch              *Batch  // in which another node has sent it; may be nil
+
+	c      *Coordinator
+	job    exact.Job
+	number uint64 // of the write, for Written
+	beside bool   // the log has no majority
 }
 
 // Found is a version of a key that a read has found on enough nodes. The zero Found is none.
@@ -142,7 +157,13 @@ func (c *Coordinator) Start(x *Call) {
 			return
 		}
 	}
-	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, x.Overwrite || !t.Writes())
+	logged := !x.beside && c.needsLog(x)
+	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, !logged && (x.Overwrite || !t.Writes()))
+	if away := r.away || errors.Is(err, ErrMoved); (away || err == errNotOwner) && x.Batch != nil {
+		err = ErrElsewhere
+	} else if away && x.Anywhere && !x.beside {
+		logged, err = true, nil
+	}
 	if err == nil && c.counts.UnderWay.Load() >= maxUnderWay {
 		err = errBusy
 	}
@@ -152,6 +173,8 @@ func (c *Coordinator) Start(x *Call) {
 	switch {
 	case err != nil:
 		t.Finish(err, 0, 0)
+	case logged:
+		c.startLogged(x)
 	case !t.Writes():
 		c.startRead(x, r)
 	case x.Overwrite:

@@ -9,6 +9,9 @@
 // GETs and SETs need no task: quickRead and quickWrite run on the goroutine that starts them, and on those that bring
 // the replies.
 //
+// Logs. Commands that look before they write, and all commands on keys that are in the log of their slot, are passed to
+// package exact (logged.go). conditional is for clusters that do not use the logs yet.
+//
 // Turns. Writes of one key take effect in the order in which they were started (turns.go). An overwrite has its keys'
 // turn until it is stored here and sent, a conditional command until it has ended. A read waits for the writes before
 // it.

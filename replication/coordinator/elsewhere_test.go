@@ -20,10 +20,10 @@ func TestElsewhere(t *testing.T) {
 	}
 	check(0, 5, false, true) // nothing is known of it
 	a := w.enter()
-	w.wrote(acknowledged{a, 10, 1, 1, need})
+	w.wrote(acknowledged{number: a, pos: 10, others: 1, pending: 1, need: need})
 	w.leave()
 	b := w.enter()
-	w.wrote(acknowledged{b, 20, 2, 0, need})
+	w.wrote(acknowledged{number: b, pos: 20, others: 2, pending: 0, need: need})
 	w.leave()
 	check(10, 20, true, true)
 	check(0, 20, false, false)
@@ -33,7 +33,7 @@ func TestElsewhere(t *testing.T) {
 	}
 	check(0, 20, true, true)
 	c := w.enter()
-	w.wrote(acknowledged{c, 30, 1, 1, need})
+	w.wrote(acknowledged{number: c, pos: 30, others: 1, pending: 1, need: need})
 	w.leave()
 	check(20, 30, false, false)
 	w.late(c, false) // the third node does not have it

@@ -11,6 +11,9 @@ type Error struct{ Text string }
 
 func (e *Error) Error() string { return e.Text }
 
+// Reply returns the text. The log passes such errors on to other nodes as they are.
+func (e *Error) Reply() string { return e.Text }
+
 var (
 	// ErrStale is the reply to a context that other writes have overtaken.
 	ErrStale = &Error{"STALE the context has been overtaken by other writes; read the key again"}

@@ -118,6 +118,7 @@ func mergeInto(x *replica.Records, i int, w *record.Versioned, held *HeldAnswer)
 	} else {
 		x.Put(i, &m)
 	}
+	held.Logged = x.Logged(i)
 	if held.Unseen = m.Unseen(nil, w); len(held.Unseen) > 0 {
 		held.Vector = slices.Clone(m.Vector)
 	}

@@ -65,7 +65,10 @@ func (o *operation) answer(x *Call, err error) {
 	if err != nil {
 		o.records, o.pos = nil, 0
 	}
-	o.copies.answer(len(o.records) > 0, o.elsewhere(), o.pos)
+	if o.copies.answer(len(o.records) > 0, o.elsewhere(), o.pos); err == errLogged {
+		o.c.startLogged(x) // in the keys' turn, so that later writes follow
+		return
+	}
 	x.Txn.Finish(err, o.pos, len(o.records))
 }
 
@@ -116,7 +119,10 @@ func (x *Call) decide(old []found) (changes []change, _ error) {
 	for i := range old {
 		t.Load(i, &old[i].record, old[i].damaged)
 	}
-	t.RunStep()
+	if t.RunStep(); t.NeedsLog() {
+		x.Collections = true
+		return nil, errLogged
+	}
 	for i := range old {
 		switch result, data, expireAt := t.Outcome(i); result {
 		case replica.Changed:

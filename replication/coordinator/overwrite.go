@@ -32,6 +32,12 @@ type overwrite struct {
 	err     error    // of decide
 	stored  bool     // the records are stored here, and perhaps elsewhere
 
+	diverts  bool       // it goes to the log instead if a key is there
+	beside   bool       // it stays beside the log, because that has no majority
+	clears   bool       // it belongs to a Clear, which deletes the logged values by itself
+	logged   bool       // a replica has a key in its log
+	replaces record.HLC // the version of the logged value that it deletes
+
 	q         *quorum.Write
 	dirty     []Node // replicas that held greater dots when the records arrived
 	sightings []sighting
@@ -43,6 +49,7 @@ func (c *Coordinator) startWrite(x *Call, r route) {
 	if !c.startQuickWrite(x, r) {
 		c.counts.Writes.Add(1)
 		w := newOverwrite(r, ownKeys(x.Txn), x.decide)
+		w.diverts, w.beside = !x.beside, x.beside
 		w.start(x, w.run)
 	}
 }
@@ -54,15 +61,18 @@ func newOverwrite(r route, keys []engine.Key, decide func(old []found) ([]change
 // run carries out the write, and returns as soon as the outcome is known. If the records are not stored yet, the write
 // must have its keys' turn.
 func (w *overwrite) run() error {
+	var sends []quorum.Effect
+	var err error
 	if w.stored {
-		return w.complete(w.chooseTargets())
-	}
-	sends, err := w.store()
-	if err != nil || len(w.records) == 0 {
+		sends = w.chooseTargets()
+	} else if sends, err = w.store(); err != nil || len(w.records) == 0 {
 		return err
 	}
 	w.stored = true
-	return w.complete(sends)
+	if err := w.complete(sends); err != nil {
+		return err
+	}
+	return w.sync()
 }
 
 // runAlone carries out a write that is not the last step of a command: it waits for the keys' turn, and counts the
@@ -82,6 +92,14 @@ func (w *overwrite) runAlone(written *Written) error {
 
 // store stores the records here, and returns to which replicas to send them.
 func (w *overwrite) store() ([]quorum.Effect, error) {
+	if w.diverts && w.c.follows(w.keys) {
+		return nil, errLogged
+	}
+	if w.beside {
+		if _, err := w.ownLogged(w.keys); err != nil {
+			return nil, err
+		}
+	}
 	for {
 		if w.read == nil && (w.readFirst || 2*w.W <= len(w.owners)) {
 			r, err := w.route.read(w.keys, w.c.milli())
@@ -130,6 +148,10 @@ func (w *overwrite) decideHere(x *replica.Records) {
 	}
 	old := make([]found, len(w.keys))
 	for i := range old {
+		if w.logged = w.logged || x.Logged(i); w.logged && w.diverts {
+			w.err = errLogged
+			return
+		}
 		if v, err := x.Versioned(i); err != nil {
 			old[i].damaged = true
 		} else {
@@ -232,6 +254,7 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 	}
 	for j := range w.changes {
 		y, held := &w.changes[j], &a.answer.Held[j]
+		w.logged = w.logged || held.Logged
 		if quorum.Meets(y.dot, y.deletes, held.Unseen) {
 			y.seen = y.seen.Union(held.Vector)
 			r.Met, r.Known = true, r.Known && held.Known

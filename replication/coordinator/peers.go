@@ -46,6 +46,7 @@ type WriteAnswer struct {
 
 // HeldAnswer is what a replica held of a key, after merging.
 type HeldAnswer struct {
+	Logged bool          // it has the key in its log
 	Known  bool          // the replica had seen the whole vector of the record before; only set if Unseen is not empty
 	Unseen []record.Dot  // see record.Versioned.Unseen
 	Vector record.Vector // of the replica's record; only set if Unseen is not empty or the write was refused
@@ -54,6 +55,7 @@ type HeldAnswer struct {
 // HashAnswer contains the hashes of the vectors of the keys' records, 0 if there is no record.
 type HashAnswer struct {
 	Current bool // the replica considers itself current
+	Logged  bool // it has one of the keys in its log
 	Hashes  []uint64
 }
 

@@ -22,6 +22,7 @@ type quickRead struct {
 	records replica.Records
 	hash    uint64
 	nothing bool
+	logged  bool         // this node has the key in its log
 	unusual atomic.Bool  // the general read is needed
 	left    atomic.Int32 // replies to come, and this node's own part
 	reply   func(HashAnswer, error)
@@ -29,7 +30,7 @@ type quickRead struct {
 
 // startQuickRead returns false, and does nothing, if a quick read is not possible.
 func (c *Coordinator) startQuickRead(x *Call, r route) bool {
-	if c.o.General || r.away || x.Txn.Len() != 1 || r.second != nil || r.newest() > r.ring {
+	if c.o.General || x.beside || r.away || x.Txn.Len() != 1 || r.second != nil || r.newest() > r.ring {
 		return false
 	}
 	k := x.Txn.KeyAt(0)
@@ -43,6 +44,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	}
 	q.route, q.x, q.keys[0] = r, x, k
 	q.unusual.Store(false)
+	q.logged = false
 	q.left.Store(1)
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
@@ -58,13 +60,15 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 // Decide implements replica.RecordStep.
 func (q *quickRead) Decide(r *replica.Records) {
 	w, err := r.Versioned(0)
-	if err != nil {
+	if q.logged = r.Logged(0); err != nil || q.logged {
 		q.unusual.Store(true)
 		return
 	}
 	q.hash, q.nothing = r.Hash(0), w.IsZero()
 	q.x.Txn.Load(0, w, false)
-	q.x.Txn.RunStep()
+	if q.x.Txn.RunStep(); q.x.Txn.NeedsLog() {
+		q.unusual.Store(true)
+	}
 }
 
 // Done implements replica.RecordStep. It asks the other owners.
@@ -117,7 +121,7 @@ func (q *quickRead) ask(need int) {
 
 // replied takes another owner's reply, on any goroutine.
 func (q *quickRead) replied(a HashAnswer, err error) {
-	if err != nil || !a.Current || len(a.Hashes) != 1 || a.Hashes[0] != q.hash {
+	if err != nil || !a.Current || a.Logged || len(a.Hashes) != 1 || a.Hashes[0] != q.hash {
 		q.unusual.Store(true)
 	}
 	q.partDone()
@@ -129,13 +133,16 @@ func (q *quickRead) partDone() {
 		return
 	}
 	x, r, pos := q.x, q.route, q.records.Pos()
-	unusual, found := q.unusual.Load(), Found{Hash: q.hash, Enough: true}
+	logged, unusual, found := q.logged, q.unusual.Load(), Found{Hash: q.hash, Enough: true}
 	q.records.Trim()
 	q.x, q.route, q.keys[0] = nil, route{}, engine.Key{}
 	r.c.quickReads.Put(q)
-	if unusual {
+	switch {
+	case logged:
+		r.c.startLogged(x)
+	case unusual:
 		r.c.startGeneralRead(x, r)
-	} else {
+	default:
 		r.c.counts.Reads.Add(1)
 		x.Found = found
 		x.Txn.Finish(nil, pos, 0)

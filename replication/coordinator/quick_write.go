@@ -23,6 +23,7 @@ type quickWrite struct {
 	records replica.Records
 	pass    replica.Pass
 	made    bool // the record is made: the command needs nothing unusual
+	logged  bool // the key is in this node's log
 	request WriteRequest
 	entry   [1]Entry
 	others  [maxPeers]Node
@@ -59,7 +60,7 @@ func newQuickWrite() *quickWrite {
 // startQuickWrite returns false, and does nothing, if a quick write is not possible.
 func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 	n := len(r.owners)
-	if c.o.General || r.away || x.Txn.Len() != 1 || r.second != nil || 2*r.W <= n || r.W > n || n > maxPeers+1 {
+	if c.o.General || x.beside || r.away || x.Txn.Len() != 1 || r.second != nil || 2*r.W <= n || r.W > n || n > maxPeers+1 {
 		return false
 	}
 	q, _ := c.quickWrites.Get().(*quickWrite)
@@ -92,12 +93,16 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 
 // begin stores the record here, in the key's turn.
 func (q *quickWrite) begin() {
+	if q.c.follows(q.keys[:]) {
+		q.divert()
+		return
+	}
 	pass, ok := q.c.store.RingGate().Enter(q.ring)
 	if !ok {
 		q.startOver()
 		return
 	}
-	q.pass, q.made = pass, false
+	q.pass, q.made, q.logged = pass, false, false
 	q.records.Reset(q.c.store, replica.Write, q)
 	q.records.Key(q.keys[0])
 	q.records.Origin = q.x.Txn.Origin
@@ -111,7 +116,7 @@ func (q *quickWrite) begin() {
 // Decide implements replica.RecordStep.
 func (q *quickWrite) Decide(r *replica.Records) {
 	old, err := r.Versioned(0)
-	if err != nil {
+	if q.logged = r.Logged(0); err != nil || q.logged {
 		return
 	}
 	t := q.x.Txn
@@ -132,7 +137,10 @@ func (q *quickWrite) Decide(r *replica.Records) {
 // Done implements replica.RecordStep. It sends the record before the next write of the key gets its turn, so that this
 // one arrives first.
 func (q *quickWrite) Done(r *replica.Records) {
-	q.pass.Leave()
+	if q.pass.Leave(); q.logged {
+		q.divert()
+		return
+	}
 	if !q.made || r.Err() != nil {
 		q.startOver()
 		return
@@ -158,7 +166,7 @@ func (q *quickWrite) reply(i int, a *WriteAnswer, err error) {
 	stored, clean := outcome(1, a, err) == quorum.OK, false
 	if stored {
 		q.c.observe(a.Held[0].Vector)
-		clean = q.clean(a.Held)
+		clean = q.clean(a.Held) && !a.Held[0].Logged
 	}
 	m := &q.mu
 	m.Lock()
@@ -215,10 +223,23 @@ func (q *quickWrite) partDone() {
 	if !last {
 		return
 	}
-	c := q.c
 	if !q.mu.answered {
 		q.sendAgain()
 	}
+	q.free()
+}
+
+// divert gives the write to the log, in the turn that it has.
+func (q *quickWrite) divert() {
+	q.written.leave()
+	q.c.startLogged(q.x)
+	q.c.turns.give(&q.ticket)
+	q.free()
+}
+
+// free ends the operation. q may be in use again then.
+func (q *quickWrite) free() {
+	c := q.c
 	q.records.Trim()
 	q.x, q.written, q.route, q.keys[0], q.entry[0].Key = nil, nil, route{}, engine.Key{}, engine.Key{}
 	clear(q.entry[0].Versioned.Values)
@@ -230,6 +251,7 @@ func (q *quickWrite) partDone() {
 // overwrite returns the overwrite that takes the place of this write.
 func (q *quickWrite) overwrite() *overwrite {
 	w := newOverwrite(q.route, ownKeys(q.x.Txn), q.x.decide)
+	w.diverts = true
 	w.copies.written, w.copies.number = q.written, q.number
 	return w
 }

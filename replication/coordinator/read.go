@@ -137,7 +137,7 @@ func (r *reading) readOwn() (own []*record.Versioned, err error) {
 	own = make([]*record.Versioned, len(r.keys))
 	r.pos, err = r.c.local(r.tasks, replica.Read, r.keys, func(x *replica.Records) {
 		for i := range own {
-			own[i] = nil
+			own[i], r.logged = nil, r.logged || x.Logged(i)
 			if w, err := x.Versioned(i); err == nil {
 				w := cloned(w)
 				own[i], r.found[i].own = &w, w.Vector.Hash()
@@ -186,11 +186,7 @@ func (r *reading) carryOut(next batches) {
 				})
 			})
 		case quorum.Fetch:
-			r.calls.Start(func(done func(*readReply)) {
-				r.c.o.Peers.Fetch(b.node, r.ring, r.keysOf(b), func(ws []record.Versioned, err error) {
-					done(&readReply{batch: b, records: ws, length: len(ws), err: err})
-				})
-			})
+			r.calls.Start(func(done func(*readReply)) { r.fetch(b, done) })
 		case quorum.Repair:
 			r.calls.Start(func(done func(*readReply)) { r.repair(b, done) })
 		}
@@ -210,6 +206,22 @@ func (r *reading) keysOf(b *batch) []engine.Key {
 		keys = append(keys, r.keys[k])
 	}
 	return keys
+}
+
+// fetch fetches records. If the logs are in use, it asks afterwards whether the keys have been moved there meanwhile.
+func (r *reading) fetch(b *batch, done func(*readReply)) {
+	peers, keys, ring, log := r.c.o.Peers, r.keysOf(b), r.ring, r.c.o.Log
+	peers.Fetch(b.node, ring, keys, func(ws []record.Versioned, err error) {
+		reply := &readReply{batch: b, records: ws, length: len(ws), err: err}
+		if err != nil || log == nil || !log.On() {
+			done(reply)
+			return
+		}
+		peers.Hash(b.node, ring, keys, func(a HashAnswer, err error) {
+			reply.hashes.Logged, reply.err = a.Logged, err
+			done(reply)
+		})
+	})
 }
 
 // repair sends merged records to a replica that lacks them.
@@ -244,6 +256,7 @@ func (r *reading) repair(b *batch, done func(*readReply)) {
 func (r *reading) handle(a *readReply) {
 	r.newer = max(r.newer, newerRing(a.err))
 	r.pos = max(r.pos, a.pos)
+	r.logged = r.logged || a.hashes.Logged || slices.ContainsFunc(a.held, func(h HeldAnswer) bool { return h.Logged })
 	if a.err == nil && a.length != len(a.at) {
 		a.err = errAnswer
 	}
@@ -337,15 +350,28 @@ func (c *Coordinator) startGeneralRead(x *Call, r route) {
 	c.counts.Reads.Add(1)
 	now := x.Txn.Now()
 	r.readInTurn(ownKeys(x.Txn), now, func(r result, err error) {
+		switch {
+		case r.logged && !x.beside:
+			err = errLogged
+		case r.logged && err == nil:
+			var logged []record.Value
+			logged, err = r.ownLogged(r.keys)
+			r.show(logged)
+		}
 		if err == nil {
 			err = r.uncertain(now)
 		}
-		if err != nil {
-			x.Txn.Finish(err, 0, 0)
-			return
+		if err == nil {
+			_, err = x.decide(r.found) // it changes nothing
 		}
-		_, _ = x.decide(r.found) // it changes nothing
-		x.Txn.Finish(nil, r.pos, 0)
+		switch {
+		case err == errLogged:
+			c.startLogged(x)
+		case err != nil:
+			x.Txn.Finish(err, 0, 0)
+		default:
+			x.Txn.Finish(nil, r.pos, 0)
+		}
 	})
 }
 

@@ -46,7 +46,7 @@ func (w *overwrite) renewRecords(x *replica.Records) {
 	for j := range w.changes {
 		y, r := &w.changes[j], &w.records[j].Versioned
 		old, err := x.Versioned(j)
-		if err != nil {
+		if w.logged = w.logged || x.Logged(j); err != nil {
 			old = &record.Versioned{}
 		}
 		if err == nil && y.replacedBy(old) {
@@ -114,7 +114,7 @@ func (w *overwrite) settle(copies int) error {
 			return w.unmet(copies)
 		}
 	}
-	w.pos = max(w.pos, r.pos)
+	w.pos, w.logged = max(w.pos, r.pos), w.logged || r.logged
 	return nil
 }
 

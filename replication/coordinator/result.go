@@ -14,6 +14,8 @@ type result struct {
 	found []found         // parallel to the keys
 	since time.Duration   // when the read began, on the clock of ages: no record was read earlier
 	pos   engine.Position // the reply must wait until this node's engine is durable up to here
+	// logged says that a replica has one of the keys in its log. Then the records are not what clients must see.
+	logged bool
 }
 
 // found is what was read of one key.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/exact"
 )
 
 // Written knows how many copies the writes of one connection have on other nodes. WAIT asks for those of the last
@@ -30,6 +31,9 @@ type acknowledged struct {
 	others  int             // other nodes that hold the write
 	pending int             // other nodes that may still report that they do
 	need    int             // so many of them make the write safe without this node's copy
+	// log is set for a write to the log of a slot, until that was asked for more copies.
+	log  *exact.Log
+	slot uint16
 }
 
 func (a *acknowledged) reply(ok bool) {
@@ -48,7 +52,7 @@ type wait struct {
 func (w *Written) Copies() (others int, ended bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.mu.last.others, w.mu.open == 0 && w.mu.last.pending == 0
+	return w.mu.last.others, w.mu.open == 0 && w.mu.last.pending == 0 && w.mu.last.log == nil
 }
 
 // Notify has f called, once and from any goroutine, when n other nodes hold the last write, or no more will. cancel
@@ -57,7 +61,22 @@ func (w *Written) Notify(n int, f func()) (cancel func()) {
 	x := &wait{func() bool {
 		return w.mu.open == 0 && (w.mu.last.others >= n || w.mu.last.pending == 0)
 	}, f}
-	w.change(func() { w.mu.waits = append(w.mu.waits, x) })
+	var last acknowledged
+	w.change(func() {
+		w.mu.waits = append(w.mu.waits, x)
+		if last = w.mu.last; last.log != nil {
+			w.mu.last.log, w.mu.last.pending = nil, 1
+		}
+	})
+	if last.log != nil {
+		last.log.Level(last.slot, func(others int, _ error) {
+			w.change(func() {
+				if a := &w.mu.last; a.number == last.number {
+					a.others, a.pending = max(a.others, others), 0
+				}
+			})
+		})
+	}
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -150,18 +150,19 @@ func (b *batch[T]) release() {
 
 func finishHashes(b *batch[coordinator.HashAnswer], answer []byte, err error) {
 	var a coordinator.HashAnswer
-	var damaged []byte
+	var marks []byte
 	if err == nil {
-		a, damaged, err = readHashes(answer, len(b.done))
+		a, marks, err = readHashes(answer, len(b.done))
 	}
 	for i, done := range b.done {
 		switch {
 		case err != nil:
 			done(coordinator.HashAnswer{}, err)
-		case damaged != nil && damaged[i] != 0:
+		case marks != nil && marks[i] == markDamaged:
 			done(coordinator.HashAnswer{}, errDamaged)
 		default:
-			done(coordinator.HashAnswer{Current: a.Current, Hashes: a.Hashes[i : i+1 : i+1]}, nil)
+			logged := marks != nil && marks[i] == markLogged
+			done(coordinator.HashAnswer{Current: a.Current, Logged: logged, Hashes: a.Hashes[i : i+1 : i+1]}, nil)
 		}
 	}
 }

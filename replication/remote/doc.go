@@ -38,14 +38,14 @@
 //	         replica that has lost its data (only for a conditional write)
 //	         0, 1, 3: count; for each record: number of dots, the dots; if there are dots, 1 byte,
 //	         1 if the replica had seen all of the record before; its vector, if there are
-//	         dots or the status is 1
+//	         dots or the status is 1. Then the numbers of the records whose keys are logged, ascending from 1
 //	         2: text, bytes
 //
 // Hash
 //
 //	request  ring; keys
-//	answer   flags 1 byte: 1 current, 2 some are damaged; count; the hashes, 8 bytes each;
-//	         with flag 2: for each 1 byte, 1 if it is damaged
+//	answer   flags 1 byte: 1 current, 2 some have marks; count; the hashes, 8 bytes each;
+//	         with flag 2: for each 1 byte, 1 if it is damaged, 2 if its key is logged
 //
 // Fetch
 //

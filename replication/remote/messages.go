@@ -3,6 +3,7 @@ package remote
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -85,6 +86,11 @@ func appendWriteAnswer(dst []byte, a *coordinator.WriteAnswer) []byte {
 	for i := range a.Held {
 		dst = appendHeld(dst, a.Held[i].Unseen, a.Held[i].Known, a.Held[i].Vector, a.Refused)
 	}
+	for i := range a.Held {
+		if a.Held[i].Logged {
+			dst = appendCount(dst, i+1)
+		}
+	}
 	return dst
 }
 
@@ -137,6 +143,12 @@ func readWriteAnswer(b []byte, n int) (a coordinator.WriteAnswer, err error) {
 			r.expect(len(h.Unseen) == 0 || len(h.Vector) > 0)
 		}
 	}
+	for last := uint64(0); len(r.b) > 0; {
+		number := r.uvarint()
+		if r.expect(number > last && number <= uint64(n)); !r.bad {
+			a.Held[number-1].Logged, last = true, number
+		}
+	}
 	if err := r.end(); err != nil {
 		return coordinator.WriteAnswer{}, err
 	}
@@ -169,45 +181,52 @@ func readKeys(b []byte, k Kind, into []engine.Key) (ring uint64, _ []engine.Key,
 // Flags of the answer with hashes.
 const (
 	hashCurrent byte = 1 << iota
-	hashDamaged      // after the hashes there is a byte for each: 1 for a damaged record
+	hashMarked       // after the hashes there is a mark for each, or 0
 )
 
-// markDamaged changes an answer, whose hashes begin at an index, so that it reports record i as damaged.
-func markDamaged(out []byte, hashes, i int) []byte {
+// Marks of a record in the answer with hashes.
+const (
+	markDamaged byte = 1 + iota
+	markLogged
+)
+
+// mark changes an answer, whose hashes begin at an index, so that record i has a mark.
+func mark(out []byte, hashes, i int, mark byte) []byte {
 	n := (len(out) - hashes) / 8
-	if out[2]&hashDamaged == 0 {
-		out[2] |= hashDamaged
+	if out[2]&hashMarked == 0 {
+		out[2] |= hashMarked
 		out = append(out, make([]byte, n)...)
 	} else {
 		n = (len(out) - hashes) / 9
 	}
-	out[hashes+8*n+i] = 1
+	out[hashes+8*n+i] = mark
 	return out
 }
 
 // readHashAnswer fails if one of the records is damaged.
 func readHashAnswer(b []byte, n int) (coordinator.HashAnswer, error) {
-	a, bad, err := readHashes(b, n)
-	if bad != nil {
+	a, marks, err := readHashes(b, n)
+	if a.Logged = bytes.IndexByte(marks, markLogged) >= 0; bytes.IndexByte(marks, markDamaged) >= 0 {
 		err = errDamaged
 	}
 	return a, err
 }
 
-// readHashes also returns a byte for each record that is 1 if the record is damaged, or nil if none is.
-func readHashes(b []byte, n int) (a coordinator.HashAnswer, bad []byte, err error) {
+// readHashes also returns the mark of each record, or nil if none has one.
+func readHashes(b []byte, n int) (a coordinator.HashAnswer, marks []byte, err error) {
 	r := open(b, KindHash)
-	flags := r.byte(hashCurrent | hashDamaged)
+	flags := r.byte(hashCurrent | hashMarked)
 	a.Current = flags&hashCurrent != 0
 	r.exactly(n)
-	if flags&hashDamaged != 0 {
+	if flags&hashMarked != 0 {
 		r.expect(len(r.b) == 9*n)
 		if !r.bad {
-			r.b, bad = r.b[:8*n], r.b[8*n:]
+			r.b, marks = r.b[:8*n], r.b[8*n:]
+			r.expect(n > 0 && slices.Max(marks) >= markDamaged && slices.Max(marks) <= markLogged)
 		}
 	}
 	a.Hashes = r.numbers(n)
-	return a, bad, r.end()
+	return a, marks, r.end()
 }
 
 // numbers reads the rest of the message, which must be n numbers.

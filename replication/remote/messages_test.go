@@ -355,7 +355,7 @@ func recodeAnswers(b []byte, n int, as map[string][]byte) {
 			again = appendUint64(again, x)
 		}
 		if bad != nil {
-			again[2] |= hashDamaged
+			again[2] |= hashMarked
 			again = append(again, bad...)
 		}
 		as[fmt.Sprint("answer to a hash of ", n)] = again

@@ -31,6 +31,7 @@ type work struct {
 	none   record.Versioned // always zero
 	dots   []record.Dot
 	out    []byte // the answer
+	hashes int    // where they begin in it
 
 	metaOnly bool            // hashes are read without values
 	tried    bool            // all transactions so far ran on the goroutine that brought the request
@@ -212,6 +213,7 @@ func (w *work) decideHash(r *replica.Records) {
 	w.doubt = w.doubt[:0]
 	w.out = appendBool(begin(w.out[:0], w.kind), w.s.status.Current())
 	w.out = appendCount(w.out, len(w.at))
+	w.hashes = len(w.out)
 	damaged := w.s.o.Store.Counters().Damaged > 0 // the keys are locked, so none of them is repaired now
 	for i, at := range w.at {
 		h := r.Hash(at)
@@ -220,16 +222,20 @@ func (w *work) decideHash(r *replica.Records) {
 		}
 		w.out = appendUint64(w.out, h)
 	}
+	for i, at := range w.at {
+		if r.Logged(at) {
+			w.out = mark(w.out, w.hashes, i, markLogged)
+		}
+	}
 }
 
 // findDamaged finds out which of the records in doubt are damaged, and updates their hashes.
 func (w *work) findDamaged(r *replica.Records) {
-	hashes := len(w.out) - 8*len(w.keys)
 	for n, i := range w.doubt {
 		if _, err := r.Versioned(w.at[n]); err != nil {
-			w.out = markDamaged(w.out, hashes, i)
+			w.out = mark(w.out, w.hashes, i, markDamaged)
 		}
-		binary.LittleEndian.PutUint64(w.out[hashes+8*i:], r.Hash(w.at[n]))
+		binary.LittleEndian.PutUint64(w.out[w.hashes+8*i:], r.Hash(w.at[n]))
 	}
 }
 
@@ -242,10 +248,11 @@ func (w *work) held(r *replica.Records, i int) *record.Versioned {
 	return h
 }
 
-// contended reports whether this is a conditional write to a key that this node is deciding about.
+// contended reports whether this is a conditional write to a key that this node is deciding about, or has
+// in its log.
 func (w *work) contended(r *replica.Records) bool {
 	for i := 0; w.write.Conditional && i < r.Len(); i++ {
-		if w.s.status.Deciding(r.KeyAt(i)) {
+		if r.Logged(i) || w.s.status.Deciding(r.KeyAt(i)) {
 			return true
 		}
 	}
@@ -293,6 +300,11 @@ func (w *work) decideWrite(r *replica.Records) {
 		}
 		w.dots = after.Unseen(w.dots[:0], &sent[i].Versioned)
 		w.out = appendHeld(w.out, w.dots, known, after.Vector, w.refused)
+	}
+	for i := range sent {
+		if r.Logged(i) {
+			w.out = appendCount(w.out, i+1)
+		}
 	}
 }
 

@@ -56,7 +56,9 @@ func (r *Repair) openDirectory() {
 	switch {
 	case d.marks.emptying:
 		r.o.Store.Seal(true)
-		d.emptying = true
+		if d.emptying = true; r.o.Stale != nil {
+			r.o.Stale()
+		}
 	case r.o.Store.Stats().Keys > 0:
 		r.o.Store.Seal(true)
 		d.trial = &trial{
@@ -103,6 +105,9 @@ func (r *Repair) judge() {
 		r.publish()
 	}
 	r.mu.Unlock()
+	if (v == lagging || v == restored) && r.o.Stale != nil {
+		r.o.Stale()
+	}
 	switch v {
 	case restored:
 		r.o.Log.Warn("this node's directory is an old copy: its records are removed, and fetched from the others")

@@ -35,6 +35,7 @@ type Options struct {
 	Sloppy bool
 	Lost   bool            // the node starts without records that it has acknowledged
 	Marks  Keeper          // keeps the marks of the data directory; nil: old copies of it are not noticed
+	Stale  func()          // is called if the directory is an old copy, while the store is sealed; may be nil
 	Status *replica.Status // receives the status of this node; nil: that of the Store
 
 	Timeout       time.Duration // of a call to another member; 0: 500 ms

@@ -17,11 +17,11 @@ const unreported = -1
 
 // OnChanged sets the function that is called for changed keys, or nil for none.
 func (s *Store) OnChanged(f Changes) {
+	to := &f
 	if f == nil {
-		s.onChanged.Store(nil)
-		return
+		to = nil
 	}
-	s.onChanged.Store(&f)
+	s.both(func(s *Store) { s.onChanged.Store(to) })
 }
 
 // reportChanges must be called after the end of a transaction.
@@ -50,7 +50,7 @@ func (t *Txn) reportChanges() {
 // other copies.
 func (r *Records) reportChanges() {
 	f := r.store.onChanged.Load()
-	if f == nil || r.mode == Read {
+	if f == nil || r.mode == Read || r.Origin == unreported {
 		return
 	}
 	var changes []Change

@@ -24,8 +24,9 @@ func Check(r engine.Reader, report func(fault string)) error {
 		}
 	}))
 	for at := range region(regions) {
-		if err := c.region(at); err != nil {
-			errs = append(errs, err)
+		errs = append(errs, c.region(at.slot(), at.space()))
+		if at.space() == 0 {
+			errs = append(errs, c.region(at.slot(), loggedSpace))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -78,10 +79,10 @@ func (c *checker) nameOf(k *engine.Key) string {
 	return fmt.Sprintf("key %.80q", k.Name)
 }
 
-// region checks the collections of a region.
-func (c *checker) region(r region) error {
+// region checks the collections of a slot in a space.
+func (c *checker) region(slot uint16, space uint8) error {
 	var keys []engine.Key
-	err := c.reader.Each(r.slot(), r.space(), func(k engine.Key, m engine.Meta) {
+	err := c.reader.Each(slot, space, func(k engine.Key, m engine.Meta) {
 		if typeOf(m) != record.String {
 			k.Name = append([]byte(nil), k.Name...)
 			keys = append(keys, k)

@@ -39,7 +39,7 @@ type region uint16
 const regions = engine.Slots - 1 + Databases
 
 func regionOf(k *engine.Key) region {
-	if k.Space == 0 {
+	if k.Space == 0 || k.Space == loggedSpace {
 		return region(k.Slot)
 	}
 	return regionOfSpace(k.Space)
@@ -58,13 +58,34 @@ func (r region) slot() uint16 {
 	return uint16(r)
 }
 
-// scan returns a scan of the region, from a hash on.
-func (r region) scan(from uint64, visit engine.Visitor) engine.Scan {
-	return engine.Scan{Slot: r.slot(), Space: r.space(), From: from, Visit: visit}
+// spaceOf returns the space in which the engine has a region of this store.
+func (s *Store) spaceOf(r region) uint8 {
+	if r < engine.Slots && s.ordered() == inLog {
+		return loggedSpace
+	}
+	return r.space()
 }
 
-// entries returns the number of entries in a region.
-func (s *Store) entries(r region) int64 { return s.eng.Len(r.slot(), r.space()) }
+// scanOf returns a scan of a region, from a hash on.
+func (s *Store) scanOf(r region, from uint64, visit engine.Visitor) engine.Scan {
+	return engine.Scan{Slot: r.slot(), Space: s.spaceOf(r), From: from, Visit: visit}
+}
+
+// entries returns the number of entries in a region. In a cluster, the other databases belong to the logs.
+func (s *Store) entries(r region) int64 {
+	if s.replicated && r >= engine.Slots {
+		return 0
+	}
+	return s.eng.Len(r.slot(), s.spaceOf(r))
+}
+
+// shownIn returns the number of keys in a region, including the logged ones.
+func (s *Store) shownIn(r region) int64 {
+	if s.logged != nil && s.logged.Used(r.slot()) {
+		return s.keysIn(r) + s.logged.store.keysIn(r)
+	}
+	return s.keysIn(r)
+}
 
 // keysIn returns the number of keys in a region. It combines two counters that are read one after
 // the other.

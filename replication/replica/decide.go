@@ -49,6 +49,10 @@ func (t *Txn) Decide(e *engine.Txn) {
 		t.arena, t.scratch = t.arena[:0], 0
 		t.pool.Reset()
 	}
+	if t.journal != nil && !t.journal.begin(t) {
+		t.rerun = true
+		return
+	}
 	t.keeping = t.stage != forced && t.store.keeping.Load()
 	t.pages.reset()
 	t.parts = parts{}
@@ -63,13 +67,16 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if t.rerun = t.Again() || t.parts.all; t.rerun || t.left && !t.unlocked || e.Mode == engine.Read {
 		return
 	}
+	if t.journal != nil && t.journal.Unlogged != nil { // the step has added such keys
+		return
+	}
 	t.heads, t.counted = t.heads[:0], true
 	paged := len(t.pages.all) > 0
 	for i := range t.vals {
 		t.save(i, &e.Old[i], &e.New[i])
 		paged = paged || hasPages(e.Old[i].Meta) || hasPages(e.New[i].Meta)
 	}
-	if paged && !t.savePages(e) {
+	if paged && !t.savePages(e) || t.journal != nil && !t.journal.end(t) {
 		t.fail()
 		t.rerun = true
 	}
@@ -109,6 +116,9 @@ func (t *Txn) load(i int, old *engine.Entry) {
 	}
 	if t.eng.Mode != engine.MetaOnly && (v.found || old.Found && hashOf(old.Meta) != 0) {
 		t.decode(v, old)
+		if t.journal != nil { // versions must grow even if the previous leader's clock was ahead
+			v.floor = record.HLC(v.version)
+		}
 	}
 }
 

@@ -3,8 +3,9 @@
 //
 // It converts the opaque entries of an engine to records and to values with expiries, and back.
 // There are two kinds of transactions: Txn works on values and serves standalone nodes, and Records
-// works on whole records and serves replication. The package must not know about other nodes,
-// quorums, or Redis commands.
+// works on whole records and serves replication. Logged is the part of a replicated store that the
+// logs of the slots write, through Txn. The package must not know about other nodes, quorums, or
+// Redis commands.
 //
 // Invariants:
 //   - Every change of a key issues a new dot, here or on the node that made the record. A dot that is
@@ -13,7 +14,7 @@
 //     back. Tombstones and expired values do not count as keys and are never shown.
 //   - A record whose meta says that it is dead has no value that could still be shown.
 //   - A sealed store returns nothing and accepts nothing.
-//   - In a replicated store only Records.Drop removes entries, not an expiry, the sweep or a read.
+//   - In a replicated store only Records.Drop removes plain records, not an expiry, the sweep or a read.
 //     The sweep marks expired values and cuts their bytes a minute later. It also adds missing
 //     hashes. It does both on the current record, and the version does not change.
 //   - The counters of a slot always match the metas of the engine's entries, even if the engine

@@ -9,7 +9,7 @@ type Expired func(keys []engine.Key) (removed func())
 
 // OnExpired sets the function that is called for expired keys, or nil for none. The transactions of
 // others do not call it: see Txn.Lapsed.
-func (s *Store) OnExpired(f Expired) { s.onExpired.Store(&f) }
+func (s *Store) OnExpired(f Expired) { s.both(func(s *Store) { s.onExpired.Store(&f) }) }
 
 // Lapsed reports whether key i had a value that has expired. A transaction that writes then removes
 // or replaces it, if the store is not replicated. While expired keys are kept, it returns false.

@@ -29,31 +29,35 @@ func parseNote(m engine.Meta) (name, next uint64) {
 	return binary.LittleEndian.Uint64(m[:]), binary.LittleEndian.Uint64(m[8:])
 }
 
-// noteKey returns the key of the note of a record. Keys of the same name in other databases have notes
-// in other slots.
-func noteKey(k *engine.Key) engine.Key {
-	note := *k
-	if k.Space != 0 {
-		note.Slot = (KeyOf(k.Name).Slot + uint16(k.Space)) % engine.Slots
+// noteKey returns the key of the note of record i. Keys of the same name in other databases have notes in other
+// slots. But a log has all its entries in one slot, so there the name begins with the space.
+func (t *Txn) noteKey(i int) engine.Key {
+	note := t.eng.Keys[i]
+	switch {
+	case t.store.ordered() == inLog:
+		note.Name = append([]byte{note.Space}, note.Name...)
+		note.Hash = engine.Hash(note.Name)
+	case note.Space != 0:
+		note.Slot = (KeyOf(note.Name).Slot + uint16(note.Space)) % engine.Slots
 	}
 	note.Space = noteSpace
 	return note
 }
 
-// readNote reads the note of a key. ok is false if Decide must be called again.
-func readNote(e *engine.Txn, k *engine.Key) (name, next uint64, ok bool) {
-	old, ok := e.Peek(noteKey(k))
+// readNote reads a note. ok is false if Decide must be called again.
+func readNote(e *engine.Txn, k engine.Key) (name, next uint64, ok bool) {
+	old, ok := e.Peek(k)
 	name, next = parseNote(old.Meta)
 	return name, next, ok
 }
 
 // writeNote changes the note of a key whose record changes. name is 0 if the new record has no pages. ok
 // is false if Decide must be called again.
-func writeNote(e *engine.Txn, k *engine.Key, name, next uint64) (ok bool) {
+func writeNote(e *engine.Txn, k engine.Key, name, next uint64) (ok bool) {
 	if name == 0 {
-		return also(e, noteKey(k), engine.Change{Action: engine.Delete})
+		return also(e, k, engine.Change{Action: engine.Delete})
 	}
-	return also(e, noteKey(k), noteOf(name, next))
+	return also(e, k, noteOf(name, next))
 }
 
 func garbageKey(name uint64) engine.Key {
@@ -62,7 +66,12 @@ func garbageKey(name uint64) engine.Key {
 }
 
 // Freeing reports whether pages of removed collections may still take memory.
-func (s *Store) Freeing() bool { return !s.replicated && (s.garbage.Load() || s.freeing.Load() > 0) }
+func (s *Store) Freeing() bool {
+	if s.logged != nil {
+		return s.logged.garbage.Load() > 0
+	}
+	return !s.replicated && (s.garbage.Load() || s.freeing.Load() > 0)
+}
 
 // FreePages frees pages of removed collections for a moment, as the sweep does. It may wait for a disk. It returns
 // false if that has failed.
@@ -72,8 +81,8 @@ func (s *Store) FreePages() bool {
 	return s.collectGarbage(func() bool { return time.Now().After(until) })
 }
 
-// collectGarbage frees the pages of removed collections until late returns true. A replicated store has
-// no collections. It returns false after an error.
+// collectGarbage frees the pages of removed collections until late returns true. In a cluster the
+// leaders of the slots do that. It returns false after an error.
 func (s *Store) collectGarbage(late func() bool) bool {
 	if s.replicated || !s.garbage.Load() {
 		return true
@@ -125,21 +134,23 @@ func (g *garbage) free(s *Store) error {
 }
 
 // Decide implements engine.Step.
-func (g *garbage) Decide(t *engine.Txn) {
-	_, next := parseNote(t.Old[0].Meta)
+func (g *garbage) Decide(t *engine.Txn) { freePages(t, 0) }
+
+// freePages frees the last pages of the removed collection whose note is key i. It returns false if Decide must be
+// called again.
+func freePages(t *engine.Txn, i int) bool {
+	name, next := parseNote(t.Old[i].Meta)
 	first := max(next, garbagePages+1) - garbagePages
 	for page := first; page < next; page++ {
-		k, _ := pageID{g.name, page}.key(nil)
-		i, ok := t.More(k)
-		if !ok {
-			return
+		if k, _ := (pageID{name, page}).key(nil); !also(t, k, engine.Change{Action: engine.Delete}) {
+			return false
 		}
-		t.New[i].Action = engine.Delete
 	}
-	t.New[0].Action = engine.Delete
+	t.New[i].Action = engine.Delete
 	if first > 1 {
-		t.New[0] = noteOf(g.name, first)
+		t.New[i] = noteOf(name, first)
 	}
+	return true
 }
 
 // Done implements engine.Step.

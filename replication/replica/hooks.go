@@ -13,7 +13,7 @@ import (
 func (t *Txn) Begin(step Step) {
 	t.step = step
 	t.eng.Err, t.eng.Pos = nil, 0
-	t.expired, t.counted, t.changes = false, false, 0
+	t.expired, t.counted, t.changes, t.needsLog = false, false, 0, false
 	t.room()
 	clear(t.vals)
 }
@@ -37,6 +37,12 @@ func (t *Txn) Load(i int, w *record.Versioned, corrupt bool) {
 
 // RunStep calls the step's Decide.
 func (t *Txn) RunStep() { t.step.Decide(t) }
+
+// NeedLog says that the step can run only in the log of its slot. It must return at once.
+func (t *Txn) NeedLog() { t.needsLog = true }
+
+// NeedsLog reports whether the step has called NeedLog.
+func (t *Txn) NeedsLog() bool { return t.needsLog }
 
 // Result is the change that a step has made to a key.
 type Result int

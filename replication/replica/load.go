@@ -45,7 +45,7 @@ func (s *Store) loadRegion(r region) {
 		t.full()
 		s.slots[r].tree.Store(t)
 	}
-	scan := r.scan(0, loader{s})
+	scan := s.scanOf(r, 0, loader{s})
 	if s.scan(&scan, true); scan.Err != nil {
 		s.slots[r].forget()
 		s.log.Error("cannot read all entries of a slot", "database", s.ordered().database(r.space()), "slot", r.slot(), "err", scan.Err)

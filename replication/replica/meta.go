@@ -209,7 +209,7 @@ func mix(x uint64) uint64 {
 // entryChanged updates the counters after a change of a key's entry. Entries of other spaces than
 // those of the databases do not count.
 func (s *Store) entryChanged(k *engine.Key, from, to entryState) {
-	if k.Space >= Databases {
+	if !isKeys(k.Space) {
 		return
 	}
 	if from.part != to.part {

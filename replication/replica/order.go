@@ -20,6 +20,8 @@ const (
 	inOrder order = 0xfedcba9876543210
 	// asStored is the order of transactions whose keys are those of the entries.
 	asStored order = 0
+	// inLog is inOrder, except that database 0 is in loggedSpace.
+	inLog order = 1
 )
 
 // The order is the meta of an entry without a value, unless no databases were ever swapped.
@@ -32,12 +34,20 @@ func orderKey() engine.Key {
 
 func orderIn(m engine.Meta) order { return order(binary.LittleEndian.Uint64(m[:])) }
 
-// space returns the space of a database.
-func (o order) space(database uint8) uint8 { return uint8(o>>(4*database)) % Databases }
+// space returns the space of a database, as regions number them.
+func (o order) space(database uint8) uint8 {
+	if o == inLog {
+		return database
+	}
+	return uint8(o>>(4*database)) % Databases
+}
 
 // database returns the database in a space. Other spaces, such as that of pages, keep their number.
 func (o order) database(space uint8) uint8 {
-	if o == inOrder || o == asStored || space >= Databases {
+	if space == loggedSpace {
+		return 0
+	}
+	if o == inOrder || o == asStored || o == inLog || space >= Databases {
 		return space
 	}
 	d := uint8(0)
@@ -64,7 +74,10 @@ func (o order) valid() bool {
 
 // stored returns the key of the entry for a key of a database.
 func (o order) stored(k engine.Key) engine.Key {
-	if o == inOrder || o == asStored || k.Space >= Databases {
+	if o == inLog && k.Space == 0 {
+		k.Space = loggedSpace
+	}
+	if o == inOrder || o == asStored || o == inLog || k.Space >= Databases {
 		return k
 	}
 	return inSpace(k, o.space(k.Space))
@@ -72,7 +85,10 @@ func (o order) stored(k engine.Key) engine.Key {
 
 // shown returns the key of a database for the key of an entry.
 func (o order) shown(k engine.Key) engine.Key {
-	if o == inOrder || o == asStored {
+	if o == inLog {
+		k.Space = o.database(k.Space)
+	}
+	if o == inOrder || o == asStored || o == inLog {
 		return k
 	}
 	return inSpace(k, o.database(k.Space))
@@ -131,7 +147,7 @@ func (w *orderWriter) Done(*engine.Txn) { close(w.ended) }
 func (s *Store) loadOrder() {
 	s.order.Store(uint64(inOrder))
 	if s.replicated {
-		return // it has only database 0
+		return // databases are never swapped in a cluster
 	}
 	found, err := s.read([]engine.Key{orderKey()})
 	if err != nil {

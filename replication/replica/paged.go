@@ -3,7 +3,6 @@ package replica
 import (
 	"cmp"
 	"encoding/binary"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/rldb/rldb/collection"
@@ -102,7 +101,7 @@ func (t *Txn) Pages() collection.Pages { return (*txnPages)(t) }
 
 // Name implements collection.Pages.
 func (p *txnPages) Name() uint64 {
-	return max(rand.Uint64()&^slotMask, engine.Slots) | uint64(p.eng.Keys[0].Slot)
+	return max(p.store.random()&^slotMask, engine.Slots) | uint64(p.eng.Keys[0].Slot)
 }
 
 const missingPage = "replica: a page is missing, so Decide must be called again"
@@ -190,7 +189,11 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 		}
 		var k engine.Key
 		t.pages.names = p.id.setKey(&k, t.pages.names)
-		n, ok := e.Add(&k, p.ref)
+		ref := p.ref
+		if t.journal != nil {
+			ref = 0 // it needs the old page
+		}
+		n, ok := e.Add(&k, ref)
 		if !ok {
 			return false
 		}
@@ -249,10 +252,10 @@ func (t *Txn) removedPages(e *engine.Txn) (names map[uint64]uint64, ok bool) {
 		}
 		oldName, oldNext, ok := t.vals[i].name, t.vals[i].next, true
 		if had && oldName == 0 {
-			oldName, oldNext, ok = readNote(e, &e.Keys[i])
+			oldName, oldNext, ok = readNote(e, t.noteKey(i))
 		}
 		if ok && (oldName != name || oldNext != next) {
-			ok = writeNote(e, &e.Keys[i], name, next)
+			ok = writeNote(e, t.noteKey(i), name, next)
 		}
 		if !ok {
 			return nil, false

@@ -18,7 +18,7 @@ func (s *Store) Random(slots *SlotSet, now int64, wait bool) (name []byte, ok bo
 	ok = false
 	for _, from := range []uint64{rand.Uint64(), 0} {
 		v := visitor{now: now, count: 1, hard: true, visit: take}
-		if err := s.visit(r, from, &v, wait); ok || err != nil {
+		if err := s.visitAll(r, from, &v, wait); ok || err != nil {
 			return name, ok, err
 		}
 	}
@@ -36,7 +36,7 @@ func (s *Store) Random(slots *SlotSet, now int64, wait bool) (name []byte, ok bo
 func (s *Store) randomRegion(slots *SlotSet) (last region, ok bool) {
 	n := rand.Int64N(max(s.KeysIn(slots), 1))
 	for r := range s.regions(slots, 0) {
-		here := s.keysIn(r)
+		here := s.shownIn(r)
 		if here > 0 {
 			last, ok = r, true // keys may have been removed since they were counted
 		}

@@ -48,6 +48,7 @@ type rec struct {
 	to        int
 	body      []byte
 	differs   bool // a reader could notice the change
+	logged    bool // see Records.Logged
 	tally
 }
 
@@ -137,6 +138,9 @@ func (r *Records) Lost(i int) uint64 {
 	}
 	return hashOf(r.eng.Old[i].Meta)
 }
+
+// Logged reports whether key i is logged here. Then its record may not be what clients must see.
+func (r *Records) Logged(i int) bool { return r.recs[i].logged }
 
 // value returns the bytes of key i's entry.
 func (r *Records) value(i int) []byte {

@@ -129,6 +129,12 @@ func (r *Records) Decide(e *engine.Txn) {
 		if r.salvage != nil && e.Old[i].Found && r.salvage.got[i].damaged {
 			r.damage(i)
 		}
+		if l := r.store.logged; l != nil && !r.inside {
+			var ok bool
+			if x.logged, ok = l.holds(e, e.Keys[i]); !ok {
+				return
+			}
+		}
 	}
 	r.step.Decide(r)
 	if r.mode != Read {

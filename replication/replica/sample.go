@@ -11,7 +11,8 @@ import (
 // Sampler finds random keys of all databases, for eviction. It chooses a region in proportion to its keys, and
 // takes those that follow a random hash. One goroutine at a time may use it.
 type Sampler struct {
-	store *Store
+	store  *Store
+	logged *Sampler // of the store's logged keys; may be nil
 
 	// ends[r] is the number of keys in the regions up to r. It is counted again when it may be outdated.
 	ends      []int64
@@ -41,21 +42,50 @@ const (
 )
 
 // NewSampler returns a sampler of a store that keeps the use of keys.
-func (s *Store) NewSampler() *Sampler { return &Sampler{store: s} }
+func (s *Store) NewSampler() *Sampler {
+	x := &Sampler{store: s}
+	if s.logged != nil {
+		x.logged = s.logged.store.NewSampler()
+	}
+	return x
+}
 
 // Sample calls visit for about n keys, or only for those with an expiry if volatile is true. It may find none
 // although there are some. It returns false if there are none.
 func (x *Sampler) Sample(n int, volatile bool, now int64, visit Sampled) bool {
-	if s := x.store; volatile && s.expiring.Load() == 0 && !s.replicated || s.sealed.Load() {
+	if x.store.sealed.Load() {
 		return false
 	}
-	if x.draws <= 0 || volatile != x.volatile || now-x.countedAt > countEvery {
+	plain, logged := x.total(volatile, now, x.logged), int64(0)
+	if x.logged != nil {
+		logged = x.logged.total(volatile, now, x)
+	}
+	switch {
+	case plain+logged == 0:
+		return false
+	case logged > 0 && rand.Int64N(plain+logged) < logged:
+		x.logged.sample(n, logged, now, visit)
+	default:
+		x.sample(n, plain, now, visit)
+	}
+	return true
+}
+
+// total returns about how many keys there are to choose from.
+func (x *Sampler) total(volatile bool, now int64, other *Sampler) int64 {
+	s := x.store
+	if volatile && s.expiring.Load() == 0 && !s.replicated {
+		return 0
+	}
+	// While only the other sampler has keys, looking for the first one here costs too much to do it for each sample.
+	waits := x.ends != nil && x.ends[regions-1] == 0 && other != nil && other.draws > 0 && now == x.countedAt
+	if x.draws <= 0 && !waits || volatile != x.volatile || now-x.countedAt > countEvery {
 		x.count(volatile, now)
 	}
-	total := x.ends[regions-1]
-	if total == 0 {
-		return false
-	}
+	return x.ends[regions-1]
+}
+
+func (x *Sampler) sample(n int, total, now int64, visit Sampled) {
 	x.now, x.missing, x.passed, x.visit = now, n, 0, visit
 	for empty := 0; x.missing > 0 && x.passed < mostPassed; x.draws-- {
 		at, before := rand.Int64N(total), x.missing
@@ -65,7 +95,6 @@ func (x *Sampler) Sample(n int, volatile bool, now int64, visit Sampled) bool {
 			break
 		}
 	}
-	return true
 }
 
 func (x *Sampler) count(volatile bool, now int64) {
@@ -79,7 +108,7 @@ func (x *Sampler) count(volatile bool, now int64) {
 		} else {
 			total += max(x.store.keysIn(r), 0)
 		}
-		if x.store.replicated { // they may have expired values
+		if x.store.replicated && x.store.slots[r].due.Load() != never { // they may have expired values
 			total += max(x.store.slots[r].dead.Load(), 0)
 		}
 		x.ends[r] = total
@@ -90,9 +119,9 @@ func (x *Sampler) count(volatile bool, now int64) {
 // draw visits the keys of a region from a random hash on, and then from its start.
 func (x *Sampler) draw(r region) {
 	from := rand.Uint64()
-	x.scan, x.below = r.scan(from, x), ^uint64(0)
+	x.scan, x.below = x.store.scanOf(r, from, x), ^uint64(0)
 	if x.store.eng.TryScan(&x.scan) && x.missing > 0 {
-		x.scan, x.below = r.scan(0, x), from
+		x.scan, x.below = x.store.scanOf(r, 0, x), from
 		x.store.eng.TryScan(&x.scan)
 	}
 }

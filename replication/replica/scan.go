@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"errors"
+	"math"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -41,12 +42,12 @@ func (s *Store) Scan(slots *SlotSet, from Cursor, count int, now int64, wait boo
 			hash = 0
 		}
 		switch {
-		case s.entries(r) == 0:
+		case s.entries(r) == 0 && s.loggedIn(r) == 0:
 			continue
 		case v.seen >= v.count:
 			return start, nil
 		}
-		if err := s.visit(r, hash, &v, wait); err != nil {
+		if err := s.visitAll(r, hash, &v, wait); err != nil {
 			return 0, err
 		}
 		if v.more {
@@ -64,6 +65,51 @@ func (r region) cursor() Cursor {
 	return Cursor(r) << hashBits
 }
 
+// loggedIn returns the number of logged keys in a region.
+func (s *Store) loggedIn(r region) int64 {
+	if s.logged == nil {
+		return 0
+	}
+	return s.logged.store.entries(r)
+}
+
+// visitAll is visit for the plain and the logged keys of a region. It visits both up to the same cursor. The plain ones
+// come first, so that it misses no key that is moved to the log meanwhile.
+func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
+	if s.loggedIn(r) == 0 {
+		return s.visit(r, from, v, wait)
+	}
+	if s.sealed.Load() {
+		return ErrSealed
+	}
+	parts, count, end := []*Store{s, s.logged.store}, v.count, uint64(0)
+	for _, part := range parts {
+		if v.hard || part.entries(r) <= int64(count-v.seen) {
+			continue
+		}
+		probe := visitor{now: v.now, count: count - v.seen, end: end, visit: func([]byte, record.Type) {}}
+		if err := part.visit(r, from, &probe, wait); err != nil {
+			return err
+		}
+		if probe.more {
+			end = probe.prefix
+		}
+	}
+	if v.end = end; !v.hard {
+		v.count = math.MaxInt
+	}
+	for _, part := range parts {
+		if part.entries(r) == 0 {
+			continue
+		}
+		if err := part.visit(r, from, v, wait); err != nil {
+			return err
+		}
+	}
+	v.count, v.end, v.prefix, v.more = count, 0, end, end != 0
+	return nil
+}
+
 // visit passes the keys of a region to the visitor, from a hash on, until it has seen enough. It
 // unlocks the region regularly while it skips many entries.
 func (s *Store) visit(r region, from uint64, v *visitor, wait bool) error {
@@ -72,7 +118,7 @@ func (s *Store) visit(r region, from uint64, v *visitor, wait bool) error {
 	}
 	for {
 		v.prefix, v.more, v.passed, v.paused = from>>hashShift, false, 0, false
-		scan := r.scan(from, v)
+		scan := s.scanOf(r, from, v)
 		if s.scan(&scan, wait); scan.Err != nil || !v.paused {
 			return scan.Err
 		}
@@ -82,14 +128,15 @@ func (s *Store) visit(r region, from uint64, v *visitor, wait bool) error {
 
 // ScanSlot visits up to count keys of one slot of database 0. See Scan for wait.
 func (s *Store) ScanSlot(slot uint16, count int, now int64, wait bool, visit Visit) error {
-	return s.visit(region(slot), 0, &visitor{now: now, count: count, visit: visit, hard: true}, wait)
+	return s.visitAll(region(slot), 0, &visitor{now: now, count: count, visit: visit, hard: true}, wait)
 }
 
 type visitor struct {
 	now    int64
 	count  int
 	visit  Visit
-	hard   bool // stop exactly at count, even between keys with the same cursor
+	hard   bool   // stop exactly at count, even between keys with the same cursor
+	end    uint64 // stop at this prefix, unless it is 0
 	seen   int
 	prefix uint64
 	more   bool
@@ -103,6 +150,9 @@ const maxPassed = 1024
 
 func (v *visitor) Visit(k engine.Key, e engine.Entry) bool {
 	prefix := k.Hash >> hashShift
+	if v.end != 0 && prefix >= v.end {
+		return false
+	}
 	v.more = v.seen >= v.count && (v.hard || prefix != v.prefix)
 	v.paused = !v.more && v.passed >= maxPassed && prefix != v.prefix
 	v.prefix = prefix
@@ -158,7 +208,7 @@ func (p *keyPage) Visit(k engine.Key, _ engine.Entry) bool {
 func (s *Store) pages(r region, p *pager, visit engine.Visitor, wait bool, after func() error) error {
 	for p.next, p.more = 0, true; p.more; {
 		p.seen, p.more = 0, false
-		scan := r.scan(p.next, visit)
+		scan := s.scanOf(r, p.next, visit)
 		if s.scan(&scan, wait); scan.Err != nil {
 			return scan.Err
 		}

@@ -32,11 +32,14 @@ func (s *Store) Empty() error {
 		if err := e.region(r); err != nil {
 			all = errors.Join(all, err)
 		}
-		for _, space := range []uint8{pageSpace, orderSpace, noteSpace, garbageSpace} {
-			if s.eng.Len(r.slot(), space) > 0 {
+		for _, space := range append(Spaces(r.slot()), orderSpace, stateSpace) {
+			if (space >= Databases || s.replicated) && s.eng.Len(r.slot(), space) > 0 {
 				all = errors.Join(all, s.eng.Drop(r.slot(), space))
 			}
 		}
+	}
+	if s.logged != nil {
+		s.logged.recount()
 	}
 	return errors.Join(all, s.eng.Sync())
 }

@@ -19,6 +19,7 @@ type Status struct {
 	current  atomic.Int64 // until when
 	informed atomic.Int64 // until when
 	lost     atomic.Bool
+	unsure   atomic.Bool
 
 	decisions atomic.Int64 // number of entries in deciding
 	deciding  sync.Map     // hashes of keys
@@ -45,7 +46,10 @@ func (s *Status) Set(current, informed time.Duration, lost bool) {
 }
 
 // Current reports whether the copies of this node count for reads.
-func (s *Status) Current() bool { return s.before(&s.current) }
+func (s *Status) Current() bool { return s.before(&s.current) && !s.unsure.Load() }
+
+// SetUnsure says whether this node may have forgotten which keys are logged. It is not current then.
+func (s *Status) SetUnsure(unsure bool) { s.unsure.Store(unsure) }
 
 // Informed reports whether this node knows the state of the cluster: each member has answered it
 // lately or is known to be down. A node that was paused without noticing it is not informed.

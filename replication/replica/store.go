@@ -68,6 +68,7 @@ type Store struct {
 	used   [regions/64 + 1]atomic.Uint64 // see Used
 	far    atomic.Pointer[farthest]      // see Mint; nil if it is not needed yet
 
+	logged *Logged // nil unless OpenLogged was called
 	gate   RingGate
 	status Status
 
@@ -167,16 +168,20 @@ func (s *Store) Close() error {
 	return s.eng.Close()
 }
 
+// both calls f with this store, and with that of its logged values if there is one.
+func (s *Store) both(f func(*Store)) {
+	if f(s); s.logged != nil {
+		f(s.logged.store)
+	}
+}
+
 // Keys returns the number of keys in all databases, including expired ones that the sweep has not
 // removed yet.
 func (s *Store) Keys() (n int64) {
 	if s.onlyStrings() {
 		return max(s.eng.Stats().Keys-s.dead.Load(), 0)
 	}
-	for d := range uint8(Databases) {
-		n += s.KeysIn(Database(d))
-	}
-	return n
+	return s.KeysIn(All)
 }
 
 // onlyStrings reports whether all entries are strings of database 0.
@@ -191,7 +196,7 @@ func (s *Store) KeysIn(slots *SlotSet) (n int64) {
 		return s.Keys()
 	}
 	for r := range s.regions(slots, 0) {
-		n += s.keysIn(r)
+		n += s.shownIn(r)
 	}
 	return n
 }
@@ -208,13 +213,16 @@ func (s *Store) Prefetch(keys []engine.Key, mode engine.Mode) {
 }
 
 // SlotKeys returns the number of keys in a slot of database 0.
-func (s *Store) SlotKeys(slot uint16) int64 { return s.keysIn(region(slot)) }
+func (s *Store) SlotKeys(slot uint16) int64 { return s.shownIn(region(slot)) }
 
 // Expiring returns the number of keys in some slots that have an expiry, and the sum of their
 // expiries in Unix ms (modulo 2^64). It reads no key.
 func (s *Store) Expiring(slots *SlotSet) (keys, sum int64) {
+	if s.logged != nil {
+		keys, sum = s.logged.store.Expiring(slots)
+	}
 	if s.expiring.Load() == 0 {
-		return 0, 0
+		return keys, sum
 	}
 	for r := range s.regions(slots, 0) {
 		keys += s.slots[r].expiring.Load()
@@ -239,7 +247,11 @@ func (s *Store) UsedBytes() int64 { return s.eng.UsedBytes() }
 
 // Counters returns the counters of the store.
 func (s *Store) Counters() Counters {
-	return Counters{Expired: s.expired.Load(), Damaged: s.damaged.n.Load(), Siblings: s.siblings.Load()}
+	c := Counters{Expired: s.expired.Load(), Damaged: s.damaged.n.Load(), Siblings: s.siblings.Load()}
+	if s.logged != nil {
+		c.Expired += s.logged.store.expired.Load()
+	}
+	return c
 }
 
 // SetActiveExpire turns the removal of expired keys in the background on or off (DEBUG

@@ -105,7 +105,7 @@ func (w *sweeper) region(r region) bool {
 			w.found = append(w.found, r)
 		}
 		w.page.seen, w.page.more = 0, false
-		scan := r.scan(from, &w.page)
+		scan := s.scanOf(r, from, &w.page)
 		s.scan(&scan, true)
 		if scan.Err != nil {
 			s.log.Error("cannot search a slot for expired keys", "slot", r.slot(), "err", scan.Err)
@@ -207,6 +207,9 @@ func (p *page) keys() []engine.Key {
 func (s *Store) reap(t *Txn) {
 	if t.eng.Mode != engine.Read || s.replicated || s.keeping.Load() {
 		return // a write has removed them itself, or the sweep will
+	}
+	if t.order == inLog {
+		return // only a write of the log may remove them
 	}
 	var w Txn
 	var r remover

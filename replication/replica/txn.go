@@ -40,12 +40,14 @@ type Txn struct {
 	pages   pageChanges // of collections
 	pool    collection.Pool
 
+	journal *Journal     // nil unless the leader of a slot runs the transaction
 	parts   parts        // see UseParts
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
 
 	deciding bool // the step runs
 	left     bool // it has called Leave
 	unlocked bool // it runs without locks
+	needsLog bool // it has called NeedLog
 }
 
 // val is the value of one key as the transaction sees it.
@@ -75,7 +77,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.reset(s, mode, t)
 	t.step, t.now, t.stage = step, now, plain
 	t.arena, t.scratch, t.expired, t.changes, t.rerun = t.arena[:0], 0, false, 0, false
-	t.frees, t.swapped = false, false
+	t.frees, t.swapped, t.journal = false, false, nil
 	t.left, t.deciding, t.eng.Parts, t.parts = false, false, false, parts{}
 	t.pool.Reset()
 }
@@ -116,7 +118,7 @@ func (t *Txn) More(k engine.Key) (i int, ok bool) {
 		return 0, false
 	}
 	t.load(i, &t.eng.Old[i])
-	return i, true
+	return i, t.journal == nil || t.journal.admit(t, i)
 }
 
 // Again reports whether Decide must return at once, because More has returned false. Nothing changes
@@ -126,7 +128,7 @@ func (t *Txn) Again() bool { return t.eng.Again() || t.stage == asking }
 // Name returns the name of key i.
 func (t *Txn) Name(i int) []byte { return t.eng.Keys[i].Name }
 
-// Replicated reports whether the store belongs to a member of a cluster.
+// Replicated reports whether the transaction is one on the plain records of a member of a cluster.
 func (t *Txn) Replicated() bool { return t.store.replicated }
 
 // Now returns the time that decides expiry in this transaction, in Unix ms.
@@ -162,7 +164,7 @@ func (t *Txn) Version(i int) uint64 { return t.vals[i].version }
 // Scratch. expireAt is in Unix ms. A time in the past deletes the key.
 func (t *Txn) Set(i int, data []byte, expireAt int64) { t.SetAs(record.String, i, data, expireAt) }
 
-// SetAs is Set for values of any type. A replicated store has only strings.
+// SetAs is Set for values of any type. In a cluster, only logged keys can have other values than strings.
 func (t *Txn) SetAs(kind record.Type, i int, data []byte, expireAt int64) {
 	if expireAt != 0 && expireAt <= t.now {
 		t.Delete(i)

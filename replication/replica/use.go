@@ -12,7 +12,7 @@ import (
 func (s *Store) KeepsUse() bool { return s.cache != nil }
 
 // SetPolicy sets how the use of keys is counted.
-func (s *Store) SetPolicy(p eviction.Policy) { s.policy.Store(&p) }
+func (s *Store) SetPolicy(p eviction.Policy) { s.both(func(s *Store) { s.policy.Store(&p) }) }
 
 // known returns the Use of an entry for what the engine has.
 func (s *Store) known(u engine.Use) eviction.Use {
@@ -26,6 +26,11 @@ func (s *Store) known(u engine.Use) eviction.Use {
 func (s *Store) UseOf(k engine.Key) (u eviction.Use, ok bool) {
 	if s.cache == nil {
 		return u, false
+	}
+	if s.logged != nil {
+		if u, ok = s.logged.store.UseOf(k); ok {
+			return u, true
+		}
 	}
 	u, ok = s.cache.Use(s.ordered().stored(k), nil)
 	return s.known(u), ok
@@ -44,7 +49,10 @@ func (t *Txn) NoteUse(touch bool) {
 	}
 	t.keyUses = t.keyUses[:0] // a coordinator runs the transaction, not the engine
 	for _, k := range t.eng.Keys {
-		u, _ := s.cache.Use(k, toucher)
+		var u engine.Use
+		if k.Space == 0 { // other keys are logged
+			u, _ = s.cache.Use(k, toucher)
+		}
 		t.keyUses = append(t.keyUses, u)
 	}
 }
@@ -71,7 +79,7 @@ func (t *Txn) UseOf(i int) eviction.Use {
 	return t.store.known(u)
 }
 
-// SetUse sets the Use that key i gets with its new value. It has no effect in a cluster.
+// SetUse sets the Use that key i gets with its new value. It has no effect on a plain string in a cluster.
 func (t *Txn) SetUse(i int, u eviction.Use) { t.vals[i].use = u }
 
 // HeldBytes returns the memory that the data takes without the room that new data can use. It is cheap

@@ -1,0 +1,149 @@
+package command
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/ring"
+)
+
+// In a cluster a client waits at its own node, so it takes nothing once it has gone. Its command runs at the leader of
+// the slot. A leader that finds nothing notes the client's node, and wakes it when elements arrive. Because leaders
+// change and messages get lost, each node also tries its blocked commands again now and then.
+
+const (
+	pollEvery = 500 * time.Millisecond
+	// watchPolls is the number of polls after which a leader forgets a node that has not asked again.
+	watchPolls = 4
+)
+
+// waitingNode is another node at which clients wait.
+type waitingNode struct {
+	node  ring.ID
+	polls int
+}
+
+// watch notes that clients of another node wait at a place.
+func (w *waits) watch(at place, node ring.ID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	q := w.queueAt(at)
+	q.watchers = append(slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.node == node }), waitingNode{node: node})
+}
+
+// unwatch returns those of some places at which a node waits, and forgets that it does.
+func (w *waits) unwatch(places []place, node ring.ID) (watched []place) {
+	if len(places) == 0 {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, at := range places {
+		if q := w.queues[at]; q != nil {
+			before := len(q.watchers)
+			if q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.node == node }); len(q.watchers) < before {
+				watched = append(watched, at)
+				w.release(q)
+			}
+		}
+	}
+	return watched
+}
+
+// miss makes a client that has just joined look at all its places once more.
+func (w *waits) miss(x *waiting) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, t := range x.again.in {
+		x.again.missed = append(x.again.missed, t.q.at)
+	}
+}
+
+// Wake runs the commands of the clients that wait for a key, because its leader has elements.
+func (s *Server) Wake(database uint8, name []byte) {
+	s.wakeAt(s.waits.placesAt([]engine.Key{{Space: database, Name: name}}), nil)
+}
+
+// poll runs the commands of all blocked clients again.
+func (s *Server) poll() {
+	w := &s.waits
+	w.mu.Lock()
+	var places []place
+	for _, q := range slices.Collect(maps.Values(w.queues)) {
+		for i := range q.watchers {
+			q.watchers[i].polls++
+		}
+		q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.polls > watchPolls })
+		if w.release(q); q.Len() > 0 {
+			places = append(places, q.at)
+		}
+	}
+	w.mu.Unlock()
+	if len(places) == 0 {
+		w.pollLater(true)
+		return
+	}
+	k := &waker{srv: s, todo: places, polls: true, then: func() { w.pollLater(true) }}
+	k.run()
+}
+
+// pollLater starts the timer of the next poll, if anybody waits. ended says that a poll has just ended.
+func (w *waits) pollLater(ended bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.polling = w.polling && !ended
+	w.startPolling()
+}
+
+// startPolling is pollLater for callers that hold mu.
+func (w *waits) startPolling() {
+	if w.poll != nil && !w.polling && len(w.queues) > 0 {
+		w.polling = true
+		time.AfterFunc(pollEvery, w.poll)
+	}
+}
+
+// startInCluster starts the command of the waker's client.
+func (k *waker) startInCluster() {
+	c := &k.call
+	k.request = c.inCluster(k, k, c.row.flags)
+	k.srv.inFlight.Add(1)
+	k.srv.coordinator.Start(&k.request)
+}
+
+// decideInCluster follows a run of the command. The client cannot be taken yet, because the run may not count. But its
+// time cannot be up meanwhile: see waits.end.
+func (k *waker) decideInCluster(t *replica.Txn) {
+	if k.late = !k.idle && !k.srv.waits.has(k.x); k.idle || k.late {
+		t.Abandon()
+	}
+	if k.late {
+		k.call.dropEvents()
+	}
+}
+
+// ranInCluster takes the client if its command has a reply. If the command could not run, the client goes on waiting.
+func (k *waker) ranInCluster() {
+	w, err := &k.srv.waits, k.txn.Err()
+	if err != nil {
+		text := k.srv.unmet(err, &k.txn, k.call.s.TLS())
+		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN")
+		k.idle, k.late = passes, false
+	}
+	if !k.idle && !k.late {
+		k.won = w.take(k.x)
+		k.late = !k.won
+	}
+	w.mu.Lock()
+	a := k.x.again
+	overdue, failed := a.overdue, a.unblocked
+	a.trying = false
+	w.mu.Unlock()
+	if overdue {
+		w.end(k.x, failed)
+	}
+}

@@ -1,0 +1,237 @@
+package command
+
+import (
+	"errors"
+	"math"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/resp"
+	"github.com/rldb/rldb/ring"
+)
+
+// served is a command that another node has forwarded. It runs with a client that has no connection.
+type served struct {
+	kind    int
+	call    *call
+	exec    exec // has the call. Only forExec uses the rest
+	session resp.Session
+	client  client
+	txn     replica.Txn
+	request coordinator.Call
+	from    ring.ID
+	done    func(result [][]byte, pos engine.Position, err error)
+
+	woken     woken
+	waits     *waitFor   // the command has found nothing
+	libraries []*library // that differ from this node's
+}
+
+// Serve starts a command that another node has forwarded: see exact.Options.Serve.
+func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
+	x, err := s.newServed(request)
+	if err != nil {
+		done(nil, 0, err)
+		return
+	}
+	c, has := x.call, x.call.row.flags
+	switch x.from, x.done = b.From, done; x.kind {
+	case forExec:
+		x.exec.claim(x.exec.part)
+		has = x.exec.flags()
+	case forDatabase:
+		c.txn.Reset(s.store, replica.Read, c.now, x)
+		c.txn.Key(replica.KeyIn(c.database, nil))
+	default:
+		c.claim()
+	}
+	x.request = c.inCluster(x, nil, has)
+	x.request.Batch, x.request.Written = b, nil
+	x.request.Overwrite = x.kind == forOne && c.row.isOverwrite(c.args)
+	s.coordinator.Start(&x.request)
+}
+
+// newServed reads a request.
+func (s *Server) newServed(request [][]byte) (*served, error) {
+	l, x := openLetter(request), new(served)
+	c, cl := &x.exec.call, &x.client
+	x.kind, x.call, cl.s = l.upTo(forDatabase), c, &x.session
+	*c = call{w: resp.NewWriter(max(l.upTo(3), 2), nil), s: cl.s, cl: cl, srv: s, txn: &x.txn, served: x, wall: time.Now(),
+		view: s.topology.Load(), database: uint8(l.upTo(replica.Databases - 1))}
+	c.now = s.store.Now(c.wall)
+	cl.selected.Store(uint32(c.database))
+	cl.mark(markNoTouch, l.flag())
+	account := s.users.Get(string(l.word()))
+	if account == nil {
+		return nil, &coordinator.Error{Text: "NOPERM the node that leads the key's slot does not know this user"}
+	}
+	if cl.account.Store(account); s.Settings().Events != "" {
+		c.events = &x.exec.events
+	}
+	switch x.kind {
+	case forExec:
+		x.readExec(&l)
+	case forWoken:
+		x.woken = woken{key: l.upTo(math.MaxInt32), kind: record.Type(l.number()), gone: string(l.word())}
+		c.woken = &x.woken
+		fallthrough
+	default:
+		c.row, c.args = x.readCommand(&l)
+		l.bad = l.bad || c.row.onValues() == (x.kind == forDatabase)
+	}
+	return x, l.end()
+}
+
+// readCommand reads what putCommand has written.
+func (x *served) readCommand(l *letter) (*row, [][]byte) {
+	srv, args, text := x.call.srv, l.someWords(), l.word()
+	var r *row
+	known := len(args) > 0
+	if known {
+		r, known = srv.table.lookup(args)
+	}
+	if r == nil || !known || !r.arityOK(len(args)) {
+		l.bad = true
+		return srv.table.byName["ping"], ping
+	}
+	switch all := &srv.admin.scripts; {
+	case len(text) == 0:
+	case r.full == "evalsha", r.full == "evalsha_ro":
+		if all.find(args[1]) == nil {
+			_, _ = all.learn(text, shaOf(text))
+		}
+	case r.full == "fcall", r.full == "fcall_ro":
+		if own := all.libraries.find(args[1]); own == nil || own.text != string(text) {
+			if theirs, err := all.compileLibrary(string(text), loader{srv.log}); err == nil {
+				x.libraries = append(x.libraries, theirs)
+			}
+		}
+	}
+	return r, args
+}
+
+// readExec reads what exec.Words has written.
+func (x *served) readExec(l *letter) {
+	e := &x.exec
+	e.call.inExec, e.call.exec, e.call.row = true, e, x.call.srv.table.byName["exec"]
+	e.begun, e.further, e.watched = l.flag(), l.upTo(math.MaxInt32), map[watchedKey]uint64{}
+	for range l.upTo(len(l.words)) {
+		database, version := uint8(l.upTo(replica.Databases-1)), l.number()
+		e.watched[watchedKey{database, string(l.word())}] = version
+	}
+	for range l.upTo(len(l.words)) {
+		q := queued{database: uint8(l.upTo(replica.Databases - 1))}
+		q.row, q.args = x.readCommand(l)
+		e.part = append(e.part, q)
+	}
+}
+
+// Decide implements replica.Step.
+func (x *served) Decide(t *replica.Txn) {
+	c := x.call
+	switch x.waits = nil; x.kind {
+	case forOne:
+		c.decideAlone(t)
+	case forExec:
+		x.exec.Decide(t)
+	case forWoken:
+		if x.woken.key >= len(c.keys) {
+			c.failInstead(0, storeError(errLetter))
+		} else if c.decideWoken(t); x.woken.idle {
+			t.Abandon()
+			x.waits = &waitFor{kind: x.woken.kind}
+		}
+	}
+	if f := x.waits; f != nil {
+		for _, k := range c.keys {
+			key := t.KeyAt(k)
+			c.srv.waits.watch(placeAt(&key, f.kind), x.from)
+		}
+	}
+}
+
+// Done implements replica.Step.
+func (x *served) Done(t *replica.Txn) {
+	c, srv, pos := x.call, x.call.srv, t.Pos()
+	c.sendEvents(t)
+	t.Trim()
+	switch err := t.Err(); {
+	case err == coordinator.ErrElsewhere, errors.Is(err, coordinator.ErrMoved), errors.Is(err, replica.ErrSealed):
+		x.done(nil, 0, coordinator.ErrElsewhere)
+	case err != nil:
+		x.done(nil, 0, &coordinator.Error{Text: storeError(err)})
+	case x.kind == forDatabase:
+		if !srv.background.spawn(func() { x.done(x.runOnDatabase(), pos, nil) }) {
+			x.done(nil, 0, coordinator.ErrElsewhere)
+		}
+	default:
+		srv.store.Changed(int64(t.Changes()))
+		places := srv.waits.placesOf(t)
+		result := x.result(srv.waits.unwatch(places, x.from))
+		srv.wakeAt(places, func() { x.done(result, pos, nil) })
+	}
+}
+
+// runOnDatabase runs a command on all keys of a database. Its result is the reply.
+func (x *served) runOnDatabase() [][]byte {
+	c := x.call
+	if err := c.srv.guarded(c.row.full, func() error { c.row.run(c); return nil }); err != nil {
+		c.failInstead(0, storeError(err))
+	}
+	return [][]byte{c.w.Bytes()}
+}
+
+// result returns what takeResult or exec.Ran reads. It begins with the places at which the command has added elements
+// for clients of its own node. So that node serves them before it replies, as one that stands alone does.
+func (x *served) result(added []place) [][]byte {
+	c, l := x.call, newLetter()
+	l.put(len(added))
+	for _, at := range added {
+		l.put(int(at.database), int(at.kind))
+		l.putWord([]byte(at.name))
+	}
+	if l.putWord(c.w.Bytes()); x.kind == forExec {
+		x.putExec(l)
+		return l.sealed()
+	}
+	c.srv.calledElsewhere(c.called)
+	l.put(bit(c.failed), int(c.hits), int(c.misses), len(c.versions))
+	for _, v := range c.versions {
+		l.putNumber(v.version)
+	}
+	if l.put(bit(x.waits != nil)); x.waits != nil {
+		l.put(int(x.waits.kind), int(x.waits.timeout), x.waits.first)
+		l.putWord([]byte(x.waits.gone))
+		l.putWords(x.waits.args)
+	}
+	return l.sealed()
+}
+
+func (x *served) putExec(l *letter) {
+	e, failure := &x.exec, ""
+	if ended, ok := e.panicked.(endedScript); ok {
+		failure = string(ended)
+	} else if e.panicked != nil {
+		failure = storeError(e.panicked)
+	}
+	l.put(bit(e.aborted), min(e.body, e.call.w.Len()), len(e.results))
+	l.putWord([]byte(failure))
+	for _, r := range e.results {
+		if e.panicked == nil {
+			e.call.srv.calledElsewhere(r.called)
+		}
+		l.put(r.end, bit(r.failed), int(r.hits), int(r.misses))
+	}
+}
+
+// calledElsewhere ends the script of a forwarded command. a is nil if there was none.
+func (s *Server) calledElsewhere(a *called) {
+	if a != nil {
+		s.stats.add(a.samples)
+		s.monitors.push(nil, a.lines)
+		s.publishAll(a.messages, nil)
+	}
+}

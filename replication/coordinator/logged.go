@@ -1,0 +1,241 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/exact"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/task"
+)
+
+// Commands that look before they write go through the log of their slot (package exact), and so do all commands on keys
+// that are there already. Plain reads and writes find that out on their way: each replica says whether it has the key
+// in its log. A read then starts again in the log. A write that has reached replicas is completed as a plain one, and
+// then has the leader take its value into the log.
+
+// These are those of package exact.
+type (
+	Command = exact.Command
+	Batch   = exact.Batch
+)
+
+// ErrElsewhere ends a Call with a Batch that has had no effect, and that its sender must have run elsewhere.
+var ErrElsewhere = exact.ErrElsewhere
+
+var (
+	errLogged     = errors.New("coordinator: the command must go through the log")
+	errNoLog      = &Error{"ERR this node has only strings in database 0"}
+	errCollection = &Error{"WRONGTYPE Operation against a key holding the wrong kind of value"}
+	errDatabase   = &Error{"ERR only keys of database 0 can have several values"}
+	errUnsynced   = &Error{"NOQUORUM the value is stored, but the key's leader has not confirmed it; it may still take effect"}
+)
+
+// needsLog reports whether a call goes to the log at once.
+func (c *Coordinator) needsLog(x *Call) bool {
+	t := x.Txn
+	for i := range t.Len() {
+		if t.KeyAt(i).Space != 0 {
+			return true
+		}
+	}
+	looks := x.Looks || t.Writes() && !x.Overwrite && !x.Frees
+	return x.Collections && (t.Writes() || x.Looks) || looks && c.o.Log != nil && c.o.Log.TakesStrings()
+}
+
+// follows reports whether a write of some keys must go to the log, because an earlier one is on its way there.
+func (c *Coordinator) follows(keys []engine.Key) bool {
+	for i := range keys {
+		if c.o.Log != nil && c.o.Log.Writes(&keys[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// startLogged gives a call to the log.
+func (c *Coordinator) startLogged(x *Call) {
+	switch {
+	case c.o.Log == nil:
+		x.Txn.Finish(errNoLog, 0, 0)
+		return
+	case x.beside:
+		x.Txn.Finish(c.fromLog(exact.ErrNoMajority), 0, 0)
+		return
+	}
+	if x.c = c; x.Txn.Writes() {
+		x.number = x.Written.enter()
+	}
+	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x)}
+	c.o.Log.Do(&x.job)
+}
+
+// loggedCall is a Call in the log.
+type loggedCall Call
+
+// Ended implements exact.Ender.
+func (y *loggedCall) Ended(err error) {
+	x := (*Call)(y)
+	c, j, t := x.c, &x.job, x.Txn
+	if t.Writes() && x.Written != nil {
+		if slot := t.KeyAt(0).Slot; err == nil && j.Wrote {
+			need := len((*c.members.Load()).Owners(slot))/2 + 1
+			x.Written.wrote(acknowledged{number: x.number, pos: t.Pos(), others: j.Copies, need: need, log: c.o.Log, slot: slot})
+		}
+		x.Written.leave()
+	}
+	if err == exact.ErrNoMajority && c.mayDoWithout(x) {
+		x.beside = true
+		c.Start(x)
+		return
+	}
+	j.Finish(c.fromLog(err))
+}
+
+// lenient reports whether plain reads and writes of logged keys go on without a majority.
+func (r *route) lenient() bool { return r.c.o.Sloppy || r.weak() }
+
+// weak reports whether writes need no majority, so that they may conflict in any case.
+func (r *route) weak() bool { return 2*r.W <= len(r.owners) }
+
+// mayDoWithout reports whether a call may go on without the log, because that has no majority.
+func (c *Coordinator) mayDoWithout(x *Call) bool {
+	t := x.Txn
+	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, true)
+	if err != nil || x.Collections || t.KeyAt(0).Space != 0 || x.Batch != nil {
+		return false
+	}
+	return r.weak() || r.lenient() && (x.Overwrite || !t.Writes())
+}
+
+// fromLog converts and counts an error of the log.
+func (c *Coordinator) fromLog(err error) error {
+	reply, ok := err.(*exact.Error)
+	switch {
+	case !ok:
+		return err
+	case reply == exact.ErrInDoubt:
+		c.counts.NoQuorum.Add(1)
+	case reply == exact.ErrNoMajority:
+		c.counts.ClusterDown.Add(1)
+	}
+	return &Error{reply.Text}
+}
+
+// ReadPlain reads plain records for the log: see exact.Options.Read.
+func (c *Coordinator) ReadPlain(t task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
+	r, err := c.routeOf(keys[0].Slot, Quorum{}, true)
+	if err != nil {
+		return nil, toLog(err)
+	}
+	r.tasks = t
+	found, err := r.covering().read(keys, c.milli())
+	if err != nil {
+		return nil, toLog(err)
+	}
+	records := make([]record.Versioned, len(keys))
+	for i := range records {
+		if f := &found.found[i]; f.damaged {
+			return nil, toLog(f.err)
+		}
+		records[i] = found.found[i].record
+	}
+	return records, nil
+}
+
+// toLog converts the error of a read. The command that waits for it has had no effect.
+func toLog(err error) error {
+	if _, ok := errors.AsType[*Error](err); ok {
+		return exact.ErrNoMajority
+	}
+	return err
+}
+
+// sync has the leader take the values of a write into the log, if a replica has said that a key is there.
+func (w *overwrite) sync() error {
+	if !w.logged || w.beside || w.clears {
+		return nil
+	}
+	_, err := task.Await(context.Background(), w.tasks, func(done func(struct{}, error)) {
+		w.c.o.Log.Sync(keysOf(w.records), w.replaces, func(err error) { done(struct{}{}, err) })
+	})
+	if err == nil || err == exact.ErrNoMajority && w.lenient() {
+		return nil
+	}
+	w.c.counts.NoQuorum.Add(1)
+	return errUnsynced
+}
+
+// ownLogged returns this node's copies of the logged values of some keys. It fails if one of them is a collection, with
+// which nothing can be done without a majority.
+func (r *route) ownLogged(keys []engine.Key) ([]record.Value, error) {
+	values, err := task.Await(context.Background(), r.tasks, func(done func([]record.Value, error)) {
+		r.c.store.Logged().Look(keys, r.c.milli(), done)
+	})
+	if slices.ContainsFunc(values, func(v record.Value) bool { return v.Type != record.String }) {
+		err = r.c.fromLog(exact.ErrNoMajority)
+	}
+	return values, err
+}
+
+// show adds the logged strings to the records that were found.
+func (r *result) show(logged []record.Value) {
+	for i, v := range logged {
+		w := &r.found[i].record
+		at, known := slices.BinarySearchFunc(w.Values, v.Dot, func(x record.Value, d record.Dot) int { return d.Compare(x.Dot) })
+		if v.Dot.HLC != 0 && v.Type == record.String && !known {
+			w.Vector, w.Values = w.Vector.Union(record.Vector{v.Dot}), slices.Insert(slices.Clone(w.Values), at, v)
+		}
+	}
+}
+
+// withLogged reads a logged key again, and returns its value in the log, too.
+func (r *result) withLogged() (_ result, logged record.Value, err error) {
+	values, err := task.Await(context.Background(), r.tasks, func(done func([]record.Value, error)) {
+		r.c.o.Log.Look(r.keys, done)
+	})
+	if err == exact.ErrNoMajority && r.lenient() {
+		values, err = r.ownLogged(r.keys)
+	}
+	if err != nil {
+		return *r, logged, r.c.fromLog(err)
+	}
+	again, err := r.route.read(r.keys, r.c.milli()) // the leader may have taken its value into the log
+	if err == nil {
+		again.show(values)
+	}
+	return again, values[0], err
+}
+
+// Logs reports whether the logs are in use. Until then there are only plain strings.
+func (c *Coordinator) Logs() bool { return c.o.Log != nil && c.o.Log.On() }
+
+// Evict deletes logged keys of one slot, and returns their number.
+func (c *Coordinator) Evict(keys []engine.Key, done func(int, error)) { c.o.Log.Delete(keys, done) }
+
+// ClearDatabase deletes all keys of a database other than 0, as Clear does.
+func (c *Coordinator) ClearDatabase(d uint8) (int64, error) {
+	if c.o.Log == nil {
+		return 0, nil
+	}
+	n, err := c.o.Log.Clear(replica.KeyIn(d, nil).Slot, d)
+	return n, c.fromLog(err)
+}
+
+// clearLogged deletes the logged keys of some slots.
+func (c *Coordinator) clearLogged(slots []uint16) (n int64, err error) {
+	if !c.Logs() {
+		return 0, nil
+	}
+	var deleted atomic.Int64
+	err = task.Each(context.Background(), c.o.Tasks, clearAhead, slots, func(_ context.Context, slot uint16) error {
+		n, err := c.o.Log.Clear(slot, 0)
+		deleted.Add(n)
+		return err
+	})
+	return deleted.Load(), c.fromLog(err)
+}

@@ -1,0 +1,440 @@
+package exact
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+)
+
+// A follower that has missed writes gets them again if the leader still has them. Otherwise the two compare their
+// entries, range by range, and the leader sends those that differ. The slot stays in use meanwhile: the leader notes
+// which entries it changes, and sends those too. The last ones go with the leader's version, in its turn.
+
+const (
+	// Slots from largeSlot entries on keep their writes for recentTicks, all together up to recentBytes.
+	largeSlot   = 256
+	recentTicks = 50
+	recentBytes = 16 << 20
+
+	maxCopies     = 16  // at the same time, apart from those that a job waits for
+	rangeEntries  = 256 // of a range that is compared
+	rangesAtOnce  = 8
+	partBytes     = 1 << 20 // of the entries in one request, unless it has only one
+	partEntries   = 512
+	runningRounds = 8 // after these the slot pauses, because it changes faster than it is copied
+)
+
+// recentWrite is a write that is kept for followers that have missed it.
+type recentWrite struct {
+	request slotlog.Request
+	tick    int64
+}
+
+func (w *recentWrite) size() int64 { return int64(len(w.request.Body)) + 128 }
+
+// remember keeps a write. The caller must hold mu.
+func (s *slot) remember(r *slotlog.Request) {
+	if len(s.recent) == 0 && (len(r.Body) == 0 || r.Version.N%16 != 0 || s.l.logged.Size(s.n) < largeSlot) {
+		return
+	}
+	w := recentWrite{*r, s.l.ticks.Load()}
+	w.request.Body = bytes.Clone(r.Body)
+	s.recent = append(s.recent, w)
+	s.keeps.Store(true)
+	for kept := s.l.kept.Add(w.size()); kept > recentBytes && len(s.recent) > 0; {
+		kept = s.forgetOne()
+	}
+}
+
+// forget forgets the writes that are old at a tick, or all of them if it is negative. The caller must hold mu.
+func (s *slot) forget(now int64) {
+	for len(s.recent) > 0 && (now < 0 || now-s.recent[0].tick > recentTicks) {
+		s.forgetOne()
+	}
+}
+
+func (s *slot) forgetOne() (kept int64) {
+	kept = s.l.kept.Add(-s.recent[0].size())
+	if s.recent[0], s.recent = (recentWrite{}), s.recent[1:]; len(s.recent) == 0 {
+		s.recent = nil
+		s.keeps.Store(false)
+	}
+	return kept
+}
+
+// since returns the writes from a version on. The caller must hold mu.
+func (s *slot) since(v slotlog.Version) (_ []recentWrite, ok bool) {
+	i := slices.IndexFunc(s.recent, func(w recentWrite) bool { return w.request.Before == v })
+	if i < 0 || s.recent[len(s.recent)-1].request.Version != s.state.Version {
+		return nil, v == s.state.Version
+	}
+	return slices.Clone(s.recent[i:]), true
+}
+
+// copying brings one follower up to date. The slot's lock guards dirty and bytes.
+type copying struct {
+	f      *follower
+	t      task.Tasks
+	number uint64
+	dirty  map[entryID]int // the entries that must be sent, with the sizes of their values
+	order  []entryID
+	bytes  int
+}
+
+type entryID struct {
+	space uint8
+	name  string
+}
+
+// catchUp returns what starts to bring the followers up to date that need it, or nil. If urgent is set, it does so
+// however many other copies are under way.
+func (l *leadership) catchUp(urgent bool) turn {
+	log := l.s.l
+	var started []*copying
+	for i := range l.followers {
+		f := &l.followers[i]
+		awaited := l.levelling.tail != nil && f.tried < l.levelling.tail.seq
+		if f.streams || f.copy != nil || l.ended || !awaited && log.ticks.Load() < f.retry || !f.up() ||
+			!urgent && !awaited && log.copying.Load() >= maxCopies {
+			continue
+		}
+		l.copies++
+		log.copying.Add(1)
+		f.copy, f.tried = &copying{f: f, number: l.copies, dirty: map[entryID]int{}}, l.seq
+		started = append(started, f.copy)
+	}
+	if started == nil {
+		return nil
+	}
+	return turnFunc(func() {
+		for _, c := range started {
+			log.goTask(c.run)
+		}
+	})
+}
+
+// changed notes the entries of a write.
+func (c *copying) changed(changes []byte) {
+	var x slotlog.Change
+	for r := slotlog.NewReader(changes); r.More(); {
+		r.Change(&x)
+		c.note(x.Space, x.Name, x.Size())
+	}
+}
+
+func (c *copying) note(space uint8, name []byte, size int) {
+	id := entryID{space, string(name)}
+	before, known := c.dirty[id]
+	if !known {
+		c.order = append(c.order, id)
+	}
+	size += len(name)
+	c.dirty[id], c.bytes = size, c.bytes+size-before
+}
+
+// take removes the next entries to send, and returns their keys.
+func (c *copying) take() (keys []engine.Key) {
+	for size := 0; len(c.order) > 0 && len(keys) < partEntries; {
+		id := c.order[0]
+		if size += c.dirty[id]; size > partBytes && len(keys) > 0 {
+			break
+		}
+		name := []byte(id.name)
+		keys = append(keys, engine.Key{Slot: c.f.l.s.n, Space: id.space, Hash: engine.Hash(name), Name: name})
+		c.order, c.bytes = c.order[1:], c.bytes-c.dirty[id]
+		delete(c.dirty, id)
+	}
+	return keys
+}
+
+// parts returns about how many requests the dirty entries need.
+func (c *copying) parts() int {
+	s := c.f.l.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return min(len(c.order), max(c.bytes/partBytes, len(c.order)/partEntries)+1)
+}
+
+// run is the task of a copy.
+func (c *copying) run(t task.Tasks) {
+	c.t = t
+	f, s := c.f, c.f.l.s
+	err := c.bringUp()
+	s.l.copying.Add(-1)
+	s.change(func() {
+		if f.copy == c {
+			f.copy, f.retry = nil, s.l.ticks.Load()+1
+		}
+		if errors.Is(err, engine.ErrCorrupt) && s.lead == f.l { // see Job.ran
+			s.state.Incomplete, f.l.ended = true, true
+		}
+	})
+}
+
+func (c *copying) bringUp() error {
+	a, err := c.ask(slotlog.Begin, nil)
+	if err != nil {
+		return err
+	}
+	if !a.Incomplete {
+		if done, err := c.resend(a.Version); done || err != nil {
+			return err
+		}
+	}
+	c.f.l.s.l.counts.copies.Add(1)
+	if err := c.compare(); err != nil {
+		return err
+	}
+	for round := 0; ; round++ {
+		if round == runningRounds {
+			l := c.f.l
+			l.s.change(func() { l.paused++ })
+			defer l.s.change(func() { l.paused-- })
+		}
+		if done, err := c.finish(); done || err != nil {
+			return err
+		}
+		if err := c.sendParts(); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *copying) request(kind slotlog.Kind, body []byte) slotlog.Request {
+	l := c.f.l
+	return slotlog.Request{Kind: kind, Slot: l.s.n, Term: l.term, Whole: l.whole, Number: c.number, Body: body}
+}
+
+// ask sends a request of the copy, and waits until the follower has accepted it.
+func (c *copying) ask(kind slotlog.Kind, body []byte) (slotlog.Answer, error) {
+	r, l := c.request(kind, body), c.f.l
+	l.s.mu.Lock()
+	ended := l.ended || l.s.l.closed()
+	l.s.mu.Unlock()
+	if ended { // so the entries that were read may be another leader's
+		return slotlog.Answer{}, errDeposed
+	}
+	a, err := await(c.t, func(done func(slotlog.Answer, error)) { l.s.l.askAlone(c.f.id, &r, done) })
+	l.s.l.counts.copiedBytes.Add(int64(len(body) + len(a.Body)))
+	if err == nil && a.Status == slotlog.Refused {
+		c.f.answered(0, &a, nil)
+	}
+	if err == nil && a.Status != slotlog.Accepted {
+		err = errRetry
+	}
+	return a, err
+}
+
+// resend sends the writes from a version on, if this node has them.
+func (c *copying) resend(from slotlog.Version) (done bool, err error) {
+	l := c.f.l
+	if _, err := l.ownWrite(c.t); err != nil {
+		return false, err
+	}
+	defer l.s.endTurn()
+	l.s.mu.Lock()
+	writes, ok := l.s.since(from)
+	l.s.mu.Unlock()
+	if !ok {
+		return false, nil
+	}
+	for i := range writes {
+		r := &writes[i].request
+		r.Term, r.Whole = l.term, l.whole
+		c.f.out.send(r, c.f, 0)
+	}
+	c.resume(c.request(slotlog.Confirm, nil))
+	return true, nil
+}
+
+// resume sends the request that gives the follower the leader's version, and all later messages. It needs the turn.
+func (c *copying) resume(r slotlog.Request) {
+	f, l := c.f, c.f.l
+	l.s.mu.Lock()
+	r.Before, r.Version, r.Time = l.s.state.Version, l.s.state.Version, l.s.l.o.Store.Clock().Last()
+	seq := l.seq
+	f.copy, f.streams, f.since, f.retry = nil, true, seq, l.s.l.ticks.Load()+1
+	l.s.mu.Unlock()
+	f.out.send(&r, f, seq)
+}
+
+// finish sends the last entries, if they are few.
+func (c *copying) finish() (done bool, err error) {
+	l := c.f.l
+	if _, err := l.ownWrite(c.t); err != nil {
+		return false, err
+	}
+	defer l.s.endTurn()
+	if c.parts() > 1 {
+		return false, nil
+	}
+	changes, err := c.export()
+	if err == nil {
+		l.s.l.counts.copiedBytes.Add(int64(len(changes)))
+		c.resume(c.request(slotlog.Finish, changes))
+	}
+	return err == nil, err
+}
+
+// export returns the next entries to send.
+func (c *copying) export() ([]byte, error) {
+	s := c.f.l.s
+	s.mu.Lock()
+	keys := c.take()
+	s.mu.Unlock()
+	return await(c.t, func(done func([]byte, error)) { s.l.logged.Export(keys, done) })
+}
+
+// sendParts sends about as many entries as are dirty now, except for the last part.
+func (c *copying) sendParts() error {
+	for range c.parts() - 1 {
+		changes, err := c.export()
+		if err == nil {
+			_, err = c.ask(slotlog.Replace, changes)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listed is a range with this node's entries in it.
+type listed struct {
+	replica.Range
+	items []replica.Item
+}
+
+// sumOf returns the digest of some entries. It is 0 if a value could not be read.
+func sumOf(items []replica.Item) uint64 {
+	sum := uint64(1)
+	for i := range items {
+		if sum += items[i].Sum; items[i].Sum == 0 {
+			return 0
+		}
+	}
+	return sum
+}
+
+func (s *slot) list(t task.Tasks, r replica.Range, most int, sums bool) (replica.Listing, error) {
+	return await(t, func(done func(replica.Listing, error)) { s.l.logged.List(s.n, r, most, sums, done) })
+}
+
+// compare notes the entries that differ. It sends them early if they are many.
+func (c *copying) compare() (err error) {
+	s := c.f.l.s
+	var ranges []listed
+	for _, space := range replica.Spaces(s.n) {
+		for from, more := uint64(0), true; more; {
+			page, err := s.list(c.t, replica.Range{Space: space, From: from, Last: math.MaxUint64}, rangeEntries, true)
+			if err != nil {
+				return err
+			}
+			ranges = append(ranges, listed{replica.Range{Space: space, From: from, Last: page.Last}, page.Items})
+			from, more = page.Last+1, page.Last != math.MaxUint64
+			for len(ranges) == rangesAtOnce {
+				if ranges, err = c.compareRanges(ranges); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	for len(ranges) > 0 && err == nil {
+		ranges, err = c.compareRanges(ranges)
+	}
+	return err
+}
+
+// compareRanges compares some ranges, and returns their parts that the follower has not come to.
+//
+// The request has the space, the first and last hash and the digest of each range. For each, the answer has a 0 if the
+// digest is equal. Otherwise it has a 1, the last hash that it covers, and the number, names and sums of the entries.
+func (c *copying) compareRanges(ranges []listed) (left []listed, err error) {
+	var body []byte
+	for _, x := range ranges {
+		body = appendFixed(append(body, x.Space), x.From, x.Last, sumOf(x.items))
+	}
+	a, err := c.ask(slotlog.Compare, body)
+	if err != nil {
+		return nil, err
+	}
+	r := slotlog.NewReader(a.Body)
+	for _, x := range ranges {
+		if r.Below(2) == 0 {
+			continue
+		}
+		last, theirs := r.Fixed(), map[string]uint64{}
+		var names [][]byte
+		for range r.Count() {
+			name := r.Bytes()
+			names, theirs[string(name)] = append(names, name), r.Fixed()
+		}
+		n, _ := slices.BinarySearchFunc(x.items, last, func(x replica.Item, last uint64) int {
+			return cmp.Or(cmp.Compare(x.Key.Hash, last), -1)
+		})
+		if c.differ(x.Space, x.items[:n], names, theirs); last < x.Last {
+			left = append(left, listed{replica.Range{Space: x.Space, From: last + 1, Last: x.Last}, x.items[n:]})
+		}
+	}
+	if err := r.End(); err != nil {
+		return nil, err
+	}
+	return left, c.sendParts()
+}
+
+// differ notes this node's entries that the follower lacks, and those that only the follower has.
+func (c *copying) differ(space uint8, own []replica.Item, names [][]byte, theirs map[string]uint64) {
+	s := c.f.l.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	note := func(name []byte, size int) {
+		c.note(space, name, max(size, c.dirty[entryID{space, string(name)}]-len(name)))
+	}
+	for _, x := range own {
+		if x.Sum == 0 || theirs[string(x.Key.Name)] != x.Sum {
+			note(x.Key.Name, x.Size)
+		}
+		delete(theirs, string(x.Key.Name))
+	}
+	for _, name := range names {
+		if _, extra := theirs[string(name)]; extra {
+			note(name, 0)
+		}
+	}
+}
+
+// compare answers a request of compareRanges.
+func (s *slot) compare(t task.Tasks, request []byte) (answer []byte, err error) {
+	r := slotlog.NewReader(request)
+	for n := 0; r.More() && n < rangesAtOnce; n++ {
+		x, sum := replica.Range{Space: uint8(r.Below(engine.Spaces)), From: r.Fixed(), Last: r.Fixed()}, r.Fixed()
+		page, err := s.list(t, x, 2*rangeEntries, true)
+		if err != nil {
+			return nil, err
+		}
+		if page.Last == x.Last && sum != 0 && sumOf(page.Items) == sum {
+			answer = append(answer, 0)
+			continue
+		}
+		answer = binary.AppendUvarint(appendFixed(append(answer, 1), page.Last), uint64(len(page.Items)))
+		for _, item := range page.Items {
+			answer = appendFixed(slotlog.AppendBytes(answer, item.Key.Name), item.Sum)
+		}
+	}
+	return answer, r.End()
+}
+
+func appendFixed(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.LittleEndian.AppendUint64(b, n)
+	}
+	return b
+}

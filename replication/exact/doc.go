@@ -1,0 +1,31 @@
+// Package exact carries out the commands that look before they write, through the replicated log of their slot. Package
+// slotlog has the rules of that log, and replica.Logged its entries. This package is the shell around both.
+//
+// It must not know sockets, RESP, or which command it carries out: a command is a replica.Txn with a step, and some
+// words for the case that another node has to run it.
+//
+// The way of a command (a Job):
+//
+//  1. It waits in the queue of its slot (slot.go).
+//  2. If another owner is to lead the slot, the job is sent there with those behind it (forward.go, serve.go).
+//  3. Otherwise this node asks the owners for a term, unless it has one (elect.go).
+//  4. Its keys are moved to the log, unless they are there (move.go).
+//  5. It runs on this node's entries, and its changes go to the followers (lead.go, outbox.go, follow.go).
+//  6. It ends when a quorum has accepted its write. The next job does not wait for that.
+//
+// A leader that is deposed asks its successor which of its writes have taken effect, and runs the other jobs again
+// (doubt.go). A follower that has missed writes gets what differs (copy.go). Surveys find such followers in slots that
+// nobody uses (survey.go).
+//
+// Goroutines. Most work runs on the goroutine that brings a job or a message. The Log owns three loops (ticks, surveys,
+// sweeps), and short tasks for elections, moves, doubts and copies. Close waits for all of them.
+//
+// Locks. slot.mu guards a slot with its leadership and followers. Log.mu and the locks of the outboxes are leaves. No
+// lock is held while a step, the engine or the transport is called. A slot's turn is the right to change its entries. It
+// is never kept while waiting for another node.
+//
+// Invariants:
+//   - A job that ends without an error has taken effect exactly once, and a quorum has everything that it has seen.
+//   - After ErrInDoubt it has taken effect at most once, or will. After any other error it has had no effect.
+//   - The jobs that one node starts for a slot take effect in that order.
+package exact

@@ -1,0 +1,129 @@
+package exact
+
+import (
+	"slices"
+
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
+)
+
+// stepDown ends the leadership. The jobs that have run and have no quorum are in doubt.
+func (s *slot) stepDown() turn {
+	l := s.lead
+	s.lead, l.ended = nil, true
+	var jobs []*Job
+	var waits queue
+	own := false
+	for pending := l.giveUp(anyJob); pending.head != nil; {
+		j := pending.pop()
+		switch {
+		case j.op == opWait:
+			waits.push(j)
+			continue
+		case j.Batch != nil:
+			j.Batch.refuse(ring.ID{}) // its later jobs must not overtake
+		default:
+			own = true
+		}
+		jobs = append(jobs, j)
+	}
+	levelling := l.levelling.take(anyJob)
+	if own {
+		s.doubts++
+	}
+	return turnFunc(func() {
+		waits.end(errDeposed)
+		levelling.end(nil)
+		if len(jobs) > 0 {
+			s.l.inline(func(t task.Tasks) { s.resolve(t, l.term, jobs, own) })
+		}
+	})
+}
+
+// resolve finds out which jobs of a term have taken effect. These end as they have run, and the others run again.
+//
+// A read ends, too, if a later write is in the log. No other leader can have written before that write.
+func (s *slot) resolve(t task.Tasks, term slotlog.Term, jobs []*Job, own bool) {
+	var end uint64
+	var err error
+	if slices.ContainsFunc(jobs, func(j *Job) bool { return j.Wrote }) && !s.l.o.Faults.NoHistory {
+		end, err = s.outcome(t, term)
+	}
+	done := 0
+	for i, j := range jobs {
+		if j.Wrote && (err != nil || j.version.N <= end) {
+			done = i + 1
+		}
+	}
+	var ended, refused queue
+	for _, j := range jobs[:done] {
+		j.Copies = max(len(s.l.view.Load().Owners(s.n))/2, 0)
+		ended.push(j)
+	}
+	if err != nil {
+		endInDoubt(ended)
+	} else {
+		ended.end(nil)
+	}
+	s.mu.Lock()
+	for _, j := range slices.Backward(jobs[done:]) {
+		if j.Wrote {
+			s.l.counts.reruns.Add(1)
+		}
+		j.Here, j.Wrote, j.moves, j.since = false, false, 0, s.l.ticks.Load()
+		if j.Batch != nil {
+			refused.prepend(j)
+		} else {
+			s.own.prepend(j)
+		}
+	}
+	if own {
+		s.doubts--
+	}
+	s.drive()
+	refused.end(ErrElsewhere)
+}
+
+// endInDoubt ends jobs that have run and whose fate is unknown.
+func endInDoubt(jobs queue) {
+	for jobs.head != nil {
+		switch j := jobs.pop(); {
+		case j.op == opWait:
+			j.end(errDeposed)
+		case j.Wrote:
+			j.end(ErrInDoubt)
+		default:
+			j.end(ErrNoMajority)
+		}
+	}
+}
+
+// outcome asks the present leader for the number of the last write of a term that is in the log.
+//
+// The question does not wait in the queue of this node's jobs, because those wait for its answer.
+func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) {
+	l := s.l
+	for since := l.ticks.Load(); l.ticks.Load()-since <= patience && !l.closed(); {
+		v := l.view.Load()
+		s.mu.Lock()
+		to := s.target(v)
+		s.mu.Unlock()
+		if owners := l.owners(v, s.n); to.IsZero() || !l.reaches(v, &owners) {
+			break
+		}
+		j := l.newJob(opOutcome, nil, uint64(term), func(*Job, error) {})
+		r, _ := await(t, func(done func(results, error)) {
+			l.send(to, s.n, []*Job{j}, func(r results) { done(r, nil) })
+		})
+		if r.refused(0) {
+			s.change(func() { s.redirected(to, r.via) })
+		} else if err = r.give(0, j); err == nil && j.number > 0 {
+			return j.number - 1, nil
+		} else if err == nil || err == ErrNoMajority {
+			break
+		}
+		_ = task.Pause(l.ctx, t, l.tick/20)
+	}
+	return 0, ErrInDoubt
+}

@@ -1,0 +1,192 @@
+package exact
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+)
+
+// delivery is a message with requests, while this node carries them out. It is reused.
+type delivery struct {
+	l       *Log
+	items   []item
+	left    atomic.Int32
+	answer  func([]byte, error)
+	out     []byte
+	durable func(error) // the method reply, allocated once
+}
+
+var deliveries sync.Pool // of *delivery
+
+// item is one request of a delivery.
+type item struct {
+	d       *delivery
+	s       *slot
+	request slotlog.Request
+	answer  slotlog.Answer
+	pos     engine.Position
+}
+
+// follow carries out requests, each in the turn of its slot. It answers when all of them are durable.
+func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
+	d, _ := deliveries.Get().(*delivery)
+	if d == nil {
+		d = new(delivery)
+		d.durable = d.reply
+	}
+	d.l, d.answer, d.items = l, answer, d.items[:0]
+	for r.More() && len(d.items) < parcelRequests {
+		d.items = append(d.items, item{d: d})
+		r.Request(&d.items[len(d.items)-1].request)
+	}
+	if err := r.End(); err != nil {
+		d.reply(err)
+		return
+	}
+	d.left.Store(int32(len(d.items)) + 1)
+	usable := l.usable()
+	for i := range d.items {
+		if x := &d.items[i]; usable {
+			x.s = l.slot(x.request.Slot)
+			x.s.inTurn(x)
+		} else {
+			x.answer.Status = slotlog.Failed
+			d.itemDone()
+		}
+	}
+	d.itemDone()
+}
+
+func (d *delivery) itemDone() {
+	if d.left.Add(-1) > 0 {
+		return
+	}
+	var pos engine.Position
+	for i := range d.items {
+		pos = max(pos, d.items[i].pos)
+	}
+	d.l.commit(pos, d.durable)
+}
+
+// reply sends the answers, or an error. d may be in use again then.
+func (d *delivery) reply(err error) {
+	if err != nil {
+		d.answer(nil, err)
+	} else {
+		d.out = append(d.out[:0], kindRequests, version)
+		for i := range d.items {
+			d.out = d.items[i].answer.Append(d.out)
+		}
+		d.answer(d.out, nil)
+	}
+	if clear(d.items); cap(d.out) <= parcelBytes {
+		d.l, d.answer = nil, nil
+		deliveries.Put(d)
+	}
+}
+
+// begin implements turn.
+func (x *item) begin() {
+	s, r, l := x.s, &x.request, x.s.l
+	s.mu.Lock()
+	from := s.stateNow()
+	if l.o.Faults.NoPromise && r.Kind != slotlog.Promise {
+		from.Promised = min(from.Promised, r.Term)
+	}
+	status := from.Judge(r, max(l.view.Load().Decision, l.saved.Load().decision))
+	switch {
+	case !l.ready.Load() || l.closed():
+		status = slotlog.Failed
+	case status == slotlog.Accepted && r.Kind > slotlog.Begin && (r.Number != s.copy || r.Term != from.Promised):
+		status = slotlog.Behind // it belongs to an earlier copy
+	}
+	if status != slotlog.Refused && status != slotlog.Failed && s.lead != nil {
+		s.lead.ended = true
+	}
+	to := from.After(r, s.asked)
+	s.mu.Unlock()
+	x.answer.Status = status
+	switch {
+	case status != slotlog.Accepted, r.Kind == slotlog.Confirm, r.Kind == slotlog.Begin:
+		x.end()
+	case r.Kind == slotlog.Compare:
+		l.goTask(func(t task.Tasks) {
+			var err error
+			x.answer.Body, err = s.compare(t, r.Body)
+			x.Applied(replica.Applied{Err: err})
+		})
+	default:
+		if r.Time != 0 {
+			l.o.Store.Clock().Observe(r.Time)
+		}
+		l.logged.Apply(s.n, r.Body, from, to, x)
+	}
+}
+
+// Applied implements replica.Applier.
+func (x *item) Applied(a replica.Applied) {
+	switch s := x.s; {
+	case errors.Is(a.Err, replica.ErrDiffers), errors.Is(a.Err, engine.ErrCorrupt):
+		x.answer.Status = slotlog.Behind
+		s.mu.Lock()
+		s.state.Incomplete = true
+		s.mu.Unlock()
+	case a.Err != nil:
+		x.answer.Status = slotlog.Failed
+	}
+	x.pos = a.Pos
+	if x.answer.Covered = a.Covered && x.request.Kind == slotlog.Append; x.answer.Covered {
+		x.answer.Current = x.s.l.o.Store.Status().Current()
+	}
+	x.end()
+}
+
+// end takes the state that follows from the request, and ends the turn.
+func (x *item) end() {
+	s, r := x.s, &x.request
+	s.mu.Lock()
+	if x.answer.Status == slotlog.Accepted {
+		s.accept(r)
+	}
+	x.answer.State = s.stateNow()
+	// The answer vouches for all that this node has, and an earlier delivery may not be durable yet.
+	s.pos = max(s.pos, x.pos)
+	x.pos, s.busy = s.pos, false
+	s.drive()
+	x.d.itemDone()
+}
+
+// accept changes the state after a request. The caller must hold mu.
+func (s *slot) accept(r *slotlog.Request) {
+	from := s.stateNow()
+	to := from.After(r, s.asked)
+	if from.Lost && !to.Lost {
+		s.l.lost[s.n].Store(false)
+	}
+	if s.state, s.state.Lost = to, false; r.Term != from.Promised {
+		s.copy = 0
+	}
+	switch r.Kind {
+	case slotlog.Promise:
+		if r.Fresh(s.l.life.Load()) {
+			s.asked = r.Term
+		}
+	case slotlog.Begin:
+		s.copy = r.Number
+	case slotlog.Append:
+		s.remember(r)
+		s.copy, s.behind = 0, s.behind && r.Version.Term != r.Term
+	case slotlog.Confirm:
+		s.behind = false
+	case slotlog.Replace:
+		s.forget(-1)
+	case slotlog.Finish:
+		s.forget(-1)
+		s.copy, s.behind = 0, false
+	}
+}

@@ -1,0 +1,232 @@
+package exact
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
+)
+
+// A node sends the waiting jobs of a slot to its leader in one message, and the next ones when these have ended. So the
+// jobs that the leader refuses can go elsewhere in their order.
+//
+// A message of kindRun has the number of the batch, the slot, and for each job its op, its number and its words. The
+// words of other ops than opCommand are their keys, each after a byte for its space. The answer is a 0 if the jobs have
+// not ended yet; a message of kindAwait with the number of the batch then asks again. Otherwise it is a 1, the owner
+// that leads instead or nothing, and for each job a code, a number and words.
+
+// Bounds of a batch, unless it has only one job.
+const (
+	batchJobs  = 512
+	batchBytes = 1 << 20
+)
+
+// The codes of a result.
+const (
+	succeeded = iota
+	refused   // it has had no effect, and must be sent again
+	failed    // the word is the error
+	codes
+)
+
+// result is the end of a job at another node.
+type result struct {
+	code   int
+	number uint64
+	words  [][]byte
+}
+
+// results are the ends of the jobs of a batch.
+type results struct {
+	sent int // the batch had so many of the jobs
+	all  []result
+	via  ring.ID // the owner that leads instead; may be zero
+	lost bool    // there is no answer, so the jobs may have run
+}
+
+func (r *results) refused(i int) bool { return !r.lost && (r.all == nil || r.all[i].code == refused) }
+
+// give passes the i-th result to its job, and returns the job's error.
+func (r *results) give(i int, j *Job) error {
+	if r.lost {
+		return ErrInDoubt
+	}
+	switch x := &r.all[i]; {
+	case x.code == failed:
+		return errorOf(x.words)
+	case j.op == opCommand:
+		j.Wrote = j.writes
+		return j.Command.Ran(x.words)
+	case j.op == opLook:
+		return j.readValues(x.words)
+	default:
+		j.number = x.number
+		return nil
+	}
+}
+
+// errorOf returns the error that another node has sent.
+func errorOf(words [][]byte) error {
+	if len(words) != 1 {
+		return ErrInDoubt
+	}
+	for _, known := range []*Error{ErrNoMajority, ErrInDoubt} {
+		if known.Text == string(words[0]) {
+			return known
+		}
+	}
+	return &Error{string(words[0])}
+}
+
+// forward returns what sends the first waiting jobs to another owner.
+func (s *slot) forward(to ring.ID) turn {
+	s.forwarding = true
+	var jobs []*Job
+	for s.own.head != nil && len(jobs) < batchJobs {
+		jobs = append(jobs, s.own.pop())
+	}
+	return turnFunc(func() { s.l.send(to, s.n, jobs, func(r results) { s.forwarded(to, jobs, r) }) })
+}
+
+// forwarded ends the jobs that have run at another owner, and queues the others again.
+func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
+	var again []*Job
+	for i, j := range jobs {
+		switch {
+		case i >= r.sent, r.refused(i), r.lost && !j.writes:
+			again = append(again, j)
+		default:
+			if j.op == opCommand {
+				s.l.counts.forwarded.Add(1)
+			}
+			j.end(r.give(i, j))
+		}
+	}
+	s.mu.Lock()
+	for _, j := range slices.Backward(again) {
+		s.own.prepend(j)
+	}
+	s.forwarding = false
+	if !r.lost && !r.refused(r.sent-1) {
+		s.failures, s.avoided = 0, nil
+		s.drive()
+		return
+	}
+	if s.redirected(to, r.via); s.failures == 0 { // the first failure needs no pause
+		s.failures++
+		s.drive()
+		return
+	}
+	x := s.pause(&s.forwarding)
+	s.mu.Unlock()
+	x.begin()
+}
+
+// redirected notes that an owner has not run jobs. via is the one that it has named instead, or zero.
+func (s *slot) redirected(by, via ring.ID) {
+	switch {
+	case !via.IsZero():
+		s.goVia(via, false)
+	case s.via == by:
+		s.via, s.behind = ring.ID{}, false
+	case s.failures > 2:
+		s.avoided = append(s.avoided, by)
+	}
+}
+
+// send has another owner, or this node, run the first of some jobs.
+func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
+	id := l.batchID.Add(1)
+	b := binary.AppendUvarint(binary.AppendUvarint([]byte{kindRun, version}, id), uint64(slot))
+	sent := 0
+	for _, j := range jobs {
+		before := len(b)
+		b = slotlog.AppendWords(binary.AppendUvarint(append(b, byte(j.op)), j.number), j.words())
+		if sent > 0 && len(b) > batchBytes {
+			b = b[:before]
+			break
+		}
+		sent++
+	}
+	first := true
+	var answered func([]byte, error)
+	call := func(message []byte) {
+		if to == l.view.Load().Self {
+			l.Handle(to, message, func(b []byte, err error) { answered(slices.Clone(b), err) })
+		} else {
+			l.o.Transport.Start(to, 0, message, answered)
+		}
+	}
+	answered = func(b []byte, err error) {
+		if first && err != nil && l.o.Transport.NotSent(err) {
+			done(results{sent: sent})
+			return
+		}
+		first = false
+		r, err := open(kindRun, b, err)
+		if err == nil && r.Below(2) == 0 && r.End() == nil && !l.closed() {
+			call(binary.AppendUvarint([]byte{kindAwait, version}, id))
+			return
+		}
+		x := results{sent: sent, all: make([]result, sent)}
+		copy(x.via[:], r.Bytes())
+		for i := range x.all {
+			x.all[i] = result{r.Below(codes), r.Number(), r.Words()}
+		}
+		x.lost = err != nil || r.End() != nil
+		done(x)
+	}
+	call(b)
+}
+
+// words returns the words of a job for another node.
+func (j *Job) words() (words [][]byte) {
+	if j.op == opCommand {
+		return j.Command.Words()
+	}
+	for _, k := range j.keys {
+		words = append(words, append([]byte{k.Space}, k.Name...))
+	}
+	return words
+}
+
+// keysOf returns the keys that words has encoded.
+func keysOf(slot uint16, words [][]byte) (keys []engine.Key, ok bool) {
+	for _, w := range words {
+		if len(w) == 0 || w[0] >= engine.Spaces {
+			return nil, false
+		}
+		keys = append(keys, engine.Key{Slot: slot, Space: w[0], Hash: engine.Hash(w[1:]), Name: w[1:]})
+	}
+	return keys, true
+}
+
+// valueWords returns the result of opLook: for each key the version, the type, the expiry and the bytes of its value.
+func (j *Job) valueWords() (words [][]byte) {
+	for _, v := range j.values {
+		words = append(words, slotlog.AppendBytes(appendFixed(nil, uint64(v.Dot.HLC), uint64(v.Type), uint64(v.ExpireAt)), v.Value))
+	}
+	return words
+}
+
+func (j *Job) readValues(words [][]byte) error {
+	if len(words) != j.own {
+		return slotlog.ErrFormat
+	}
+	j.values = make([]record.Value, len(words))
+	for i, w := range words {
+		r := slotlog.NewReader(w)
+		hlc, kind, expireAt := record.HLC(r.Fixed()), record.Type(r.Fixed()), int64(r.Fixed())
+		v := record.NewValue(r.Bytes(), expireAt)
+		if err := r.End(); err != nil {
+			return err
+		}
+		if v.Type, v.Dot = kind, (record.Dot{Actor: slotlog.Shown, HLC: hlc}); hlc != 0 {
+			j.values[i] = v
+		}
+	}
+	return nil
+}

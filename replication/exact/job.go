@@ -1,0 +1,309 @@
+package exact
+
+import (
+	"errors"
+	"sync"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+)
+
+// Error is the error reply to a command. Its text begins with the code.
+type Error struct{ Text string }
+
+func (e *Error) Error() string { return e.Text }
+
+// Reply returns the text.
+func (e *Error) Reply() string { return e.Text }
+
+var (
+	// ErrNoMajority says that too few owners can be reached, or too many have lost their data.
+	ErrNoMajority = &Error{"CLUSTERDOWN a majority of the nodes that own the key is needed, and cannot be reached; nothing was applied"}
+	// ErrInDoubt says that the command may have taken effect.
+	ErrInDoubt = &Error{"NOQUORUM the nodes that own the key did not confirm the write; it may still take effect, but only once"}
+	// ErrElsewhere ends a job that another node has sent, and that it must send to a third one, or run itself.
+	ErrElsewhere = errors.New("exact: this node does not lead the slot")
+
+	errLate     = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
+	errBusy     = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
+	errRestless = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
+	errTooLarge = &Error{"ERR the value is too large for a cluster; nothing was applied"}
+
+	errRetry   = errors.New("exact: try again in a moment")
+	errDeposed = errors.New("exact: this node does not lead the slot any more")
+)
+
+// Command is a command in the form in which another node can run it.
+type Command interface {
+	// Words returns what Options.Serve needs. They are copied at once.
+	Words() [][]byte
+	// Ran takes the result of Options.Serve, in place of a run of the step. It must copy what it keeps.
+	Ran(result [][]byte) error
+}
+
+// Ender is told the end of a job, on any goroutine. It must not wait.
+type Ender interface{ Ended(error) }
+
+// Job is a transaction for the log of a slot. It must not change from Start until its end.
+type Job struct {
+	Txn     *replica.Txn // on the replicated store, with keys of one slot
+	Step    replica.Step // it may have to decide more than once; its Done is not called
+	Command Command
+	Batch   *Batch // in which another node has sent the job, or nil
+	End     Ender
+
+	// The results.
+	Here   bool // the transaction has run on this node, and has its results
+	Wrote  bool // it has changed something, or may have if it ran elsewhere
+	Copies int  // other nodes that are known to have the write
+
+	op     op
+	keys   []engine.Key   // of other ops than opCommand
+	number uint64         // their argument, and then their result
+	values []record.Value // the result of opLook
+	after  func()         // is called after each run of the transaction; may be nil
+
+	s       *slot
+	next    *Job // in its queue
+	binding replica.Binding
+	journal replica.Journal
+	writes  bool
+	own     int   // keys of the transaction
+	since   int64 // the tick at which it began to wait
+	moves   int   // how often keys were moved for it
+	damaged bool  // a run has met a damaged entry
+
+	// Set when it has run.
+	seq     uint64
+	version slotlog.Version // of its write, if Wrote is set
+	size    int
+	pos     engine.Position // up to which this node's part of the quorum must be durable
+}
+
+// op is the kind of a job.
+type op uint8
+
+const (
+	opCommand op = iota
+	opSync       // move the plain records of the keys to the log; number is the version of a value that they replace
+	opLook       // read the keys
+	opDelete     // delete the keys; the result is their number
+	opExpire     // remove the keys that have expired
+	opRemove     // remove other entries that are due; the result is 1 if there were any
+	opLevel      // bring the followers up to date, after a new election if number is 1; the result is their number
+	opOutcome    // number is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
+	ops
+	opWait = ops // wait until a write is committed. Only the leader's own tasks use it
+)
+
+// Do starts a job. It does not wait.
+func (l *Log) Do(j *Job) {
+	t := j.Txn
+	j.binding, j.writes, j.own = t.Binding(j.Step), t.Writes(), t.Len()
+	l.start(t.KeyAt(0).Slot, j)
+}
+
+// start queues a job.
+func (l *Log) start(n uint16, j *Job) {
+	s := l.slot(n)
+	j.s, j.since = s, l.ticks.Load()
+	s.open.Add(1)
+	l.writing.add(j, 1)
+	if l.open.Add(1) > maxOpen && j.op != opOutcome {
+		j.end(errBusy)
+		return
+	}
+	s.mu.Lock()
+	s.queueOf(j).push(j)
+	s.drive()
+}
+
+// end ends a job. It may be in use again afterwards.
+func (j *Job) end(err error) {
+	l := j.s.l
+	if j.Here = j.Here && err == nil; !j.Here && j.Txn != nil {
+		l.logged.Unbind(j.Txn, j.binding)
+	}
+	if j.op == opCommand && err == ErrInDoubt {
+		l.counts.inDoubt.Add(1)
+	}
+	if j.op == opCommand && err == ErrNoMajority {
+		l.counts.noMajority.Add(1)
+	}
+	l.writing.add(j, -1)
+	j.s.open.Add(-1)
+	j.End.Ended(err)
+	l.open.Add(-1)
+}
+
+// Finish ends the transaction of a job that has ended: it calls the step's Done.
+func (j *Job) Finish(err error) {
+	if j.Here {
+		j.Txn.End(j.binding)
+	} else {
+		j.Txn.Finish(err, 0, 0)
+	}
+}
+
+// endFunc is a function as an Ender.
+type endFunc func(error)
+
+func (f endFunc) Ended(err error) { f(err) }
+
+// newJob returns a job of another op than opCommand. Its keys must not change.
+func (l *Log) newJob(o op, keys []engine.Key, number uint64, done func(*Job, error)) *Job {
+	j := &Job{op: o, keys: keys, number: number}
+	j.End = endFunc(func(err error) { done(j, err) })
+	mode := replica.MetaOnly
+	switch o {
+	case opLook:
+		mode, j.Step = replica.Read, (*opStep)(j)
+	case opDelete:
+		j.Step = (*opStep)(j)
+	case opExpire:
+		mode = replica.Write
+		j.Step, j.after = replica.Expiry()
+	default:
+		return j
+	}
+	j.Txn = new(replica.Txn)
+	j.Txn.Reset(l.o.Store, mode, l.now(), j.Step)
+	for _, k := range keys {
+		j.Txn.Key(k)
+	}
+	j.binding, j.own = j.Txn.Binding(j.Step), j.Txn.Len()
+	return j
+}
+
+func (l *Log) now() int64 { return l.o.Store.Clock().Milli() }
+
+// opStep is the step of opLook and opDelete.
+type opStep Job
+
+// Decide implements replica.Step.
+func (j *opStep) Decide(t *replica.Txn) {
+	j.values, j.number = nil, 0
+	for i := range t.Len() {
+		switch {
+		case j.op == opLook:
+			j.values = append(j.values, t.Value(i))
+		case t.Exists(i):
+			t.Delete(i)
+			j.number++
+		}
+	}
+}
+
+// Done implements replica.Step.
+func (*opStep) Done(*replica.Txn) {}
+
+// Sync makes the plain values that a quorum has of some logged keys take the place of their logged values. If a key has
+// none, it is deleted if its logged value has the version replaced. The keys must be in one slot, as for the next two.
+func (l *Log) Sync(keys []engine.Key, replaced record.HLC, done func(error)) {
+	l.start(keys[0].Slot, l.newJob(opSync, keys, uint64(replaced), func(_ *Job, err error) { done(err) }))
+}
+
+// Look reads logged keys, as replica.Logged.Look does, but at the leader.
+func (l *Log) Look(keys []engine.Key, done func([]record.Value, error)) {
+	l.start(keys[0].Slot, l.newJob(opLook, keys, 0, func(j *Job, err error) { done(j.values, err) }))
+}
+
+// Delete deletes logged keys, and returns how many there were.
+func (l *Log) Delete(keys []engine.Key, done func(int, error)) {
+	l.start(keys[0].Slot, l.newJob(opDelete, keys, 0, func(j *Job, err error) { done(int(j.number), err) }))
+}
+
+// Level waits until the owners of a slot that can be reached have all of its log. It returns the number of followers
+// that do.
+func (l *Log) Level(slot uint16, done func(int, error)) {
+	l.start(slot, l.newJob(opLevel, nil, 0, func(j *Job, err error) { done(int(j.number), err) }))
+}
+
+// Writes reports whether a job of this node that may write a key of database 0 has not ended yet. A later write of the
+// key must then be a job too, so that it does not overtake.
+func (l *Log) Writes(k *engine.Key) bool {
+	if s := l.slots[k.Slot].Load(); s == nil || s.open.Load() == 0 {
+		return false
+	}
+	x := l.writing.shard(k.Hash)
+	x.Lock()
+	defer x.Unlock()
+	return x.jobs[k.Hash] > 0
+}
+
+// writing counts the jobs for Writes, by the hashes of their keys.
+type writing [64]writingShard
+
+type writingShard struct {
+	sync.Mutex
+	jobs map[uint64]int32
+}
+
+func (w *writing) shard(hash uint64) *writingShard { return &w[hash%uint64(len(w))] }
+
+func (w *writing) add(j *Job, n int32) {
+	for i := 0; j.writes && i < j.own; i++ {
+		k := j.Txn.KeyAt(i)
+		if k.Space != 0 {
+			continue
+		}
+		x := w.shard(k.Hash)
+		x.Lock()
+		if x.jobs == nil {
+			x.jobs = map[uint64]int32{}
+		}
+		if jobs := x.jobs[k.Hash] + n; jobs > 0 {
+			x.jobs[k.Hash] = jobs
+		} else {
+			delete(x.jobs, k.Hash)
+		}
+		x.Unlock()
+	}
+}
+
+// queue is a list of jobs.
+type queue struct{ head, tail *Job }
+
+func (q *queue) push(j *Job) {
+	if j.next = nil; q.tail == nil {
+		q.head = j
+	} else {
+		q.tail.next = j
+	}
+	q.tail = j
+}
+
+func (q *queue) pop() *Job {
+	j := q.head
+	if q.head = j.next; q.head == nil {
+		q.tail = nil
+	}
+	j.next = nil
+	return j
+}
+
+// prepend puts a job before the others.
+func (q *queue) prepend(j *Job) {
+	if j.next, q.head = q.head, j; q.tail == nil {
+		q.tail = j
+	}
+}
+
+// take removes the jobs at the start that meet a condition, and returns them.
+func (q *queue) take(while func(*Job) bool) (taken queue) {
+	for q.head != nil && while(q.head) {
+		taken.push(q.pop())
+	}
+	return taken
+}
+
+func anyJob(*Job) bool { return true }
+
+// end ends all jobs.
+func (q queue) end(err error) {
+	for q.head != nil {
+		q.pop().end(err)
+	}
+}

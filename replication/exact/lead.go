@@ -1,0 +1,328 @@
+package exact
+
+import (
+	"errors"
+	"math"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
+)
+
+// leadership is a term in which this node leads a slot. The slot's lock guards it.
+//
+// Each write and each read is a message to the followers, with the next sequence number. A follower that accepts a
+// message has all earlier writes, and has not promised a greater term before.
+type leadership struct {
+	s         *slot
+	self      ring.ID
+	term      slotlog.Term
+	whole     bool // all owners have promised the term
+	owners    slotlog.Owners
+	history   slotlog.History
+	followers []follower
+	ended     bool // it must step down
+	paused    int  // copies that no job may run for
+
+	seq, committed uint64
+	claims         uint64 // the last message with moving claims
+	copies         uint64 // that were begun
+
+	pending   queue // jobs that have run, and wait for a quorum
+	levelling queue // and then for all followers
+	own       int   // pending jobs of this node
+	jobs      int
+	bytes     int
+	changes   []byte // memory for those of the next write
+}
+
+// follower is another owner, as the leader sees it.
+type follower struct {
+	l   *leadership
+	id  ring.ID
+	out *outbox
+
+	accepted         uint64 // the last message
+	vote             slotlog.Vote
+	covered, current bool // what it has said of the message leadership.claims
+
+	streams bool   // it gets each message. Otherwise it has to catch up
+	since   uint64 // it does since this message
+	copy    *copying
+	retry   int64  // the tick from which it may be brought up to date again
+	tried   uint64 // the last message when that was last begun
+}
+
+// Bounds of the jobs of a slot that wait for a quorum, and of the bytes of their writes.
+const (
+	maxPending      = 8192
+	maxPendingBytes = 16 << 20
+	keptChanges     = 512 // bytes that a slot keeps for its next write
+)
+
+func (l *leadership) full() bool {
+	return l.paused > 0 || l.jobs >= maxPending || l.bytes >= maxPendingBytes
+}
+
+// enough reports whether this node and the followers that meet a condition are a quorum.
+func (l *leadership) enough(meets func(*follower) bool) bool {
+	return l.owners.Enough(func(id ring.ID) slotlog.Vote {
+		if id == l.self {
+			state := slotlog.State{Lost: l.s.l.lost[l.s.n].Load()}
+			return state.Vote()
+		}
+		for i := range l.followers {
+			if f := &l.followers[i]; f.id == id && meets(f) {
+				return f.vote
+			}
+		}
+		return slotlog.None
+	})
+}
+
+func (f *follower) up() bool { return f.l.s.l.o.Transport.Up(f.id) }
+
+// reaches reports whether a quorum can be called, and streams whether one gets each message.
+func (l *leadership) reaches() bool { return l.enough((*follower).up) }
+func (l *leadership) streams() bool { return l.enough(func(f *follower) bool { return f.streams }) }
+
+// journal returns the journal of the next write. The caller must have the turn.
+func (l *leadership) journal(most int) replica.Journal {
+	if len(l.followers) == 0 {
+		most = 0
+	}
+	return replica.Journal{Version: slotlog.Version{Term: l.term, N: l.s.state.Version.N + 1}, Most: most, Changes: l.changes[:0]}
+}
+
+// anySize is the bound for writes that no client has asked for.
+const anySize = math.MaxInt
+
+// jobStep is a job while it has the turn.
+type jobStep Job
+
+// begin runs the job. The leadership cannot be replaced during the turn.
+func (x *jobStep) begin() {
+	j, l := (*Job)(x), x.s.lead
+	logged := j.s.l.logged
+	j.journal = l.journal(MaxWrite)
+	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
+	switch {
+	case j.Txn != nil:
+		logged.Bind(j.Txn, j.binding, &j.journal)
+		logged.Run(j.Txn, x)
+	case j.op == opRemove:
+		logged.Remove(j.keys, &j.journal, func(pos engine.Position, err error) {
+			if j.number = 0; j.journal.Wrote {
+				j.number = 1
+			}
+			j.ran(pos, err)
+		})
+	default:
+		j.ran(0, nil)
+	}
+}
+
+// Decide implements replica.Step.
+func (x *jobStep) Decide(t *replica.Txn) { x.Step.Decide(t) }
+
+// Done implements replica.Step.
+func (x *jobStep) Done(t *replica.Txn) { (*Job)(x).ran(t.Pos(), t.Err()) }
+
+// ran continues after a run of the job, and ends its turn.
+func (j *Job) ran(pos engine.Position, err error) {
+	s := j.s
+	s.pos = max(s.pos, pos)
+	j.pos = s.pos
+	if j.after != nil {
+		j.after()
+	}
+	switch l := s.lead; {
+	case errors.Is(err, engine.ErrCorrupt) && len(l.followers) > 0 && !j.damaged:
+		// Another owner takes the lead, and replaces what is damaged here.
+		j.damaged = true
+		s.mu.Lock()
+		s.state.Incomplete, l.ended = true, true
+		s.queueOf(j).prepend(j)
+		s.mu.Unlock()
+	case err != nil:
+		j.end(err)
+	case j.journal.TooLarge:
+		j.end(errTooLarge)
+	case j.journal.Unlogged != nil && j.moves == maxMoves:
+		j.end(errRestless)
+	case j.journal.Unlogged != nil:
+		s.mu.Lock()
+		s.queueOf(j).prepend(j)
+		x := s.move(l, j, j.journal.Unlogged)
+		s.mu.Unlock()
+		x.begin()
+	case j.journal.Tidies():
+		j.journal.Tidy(func() { l.publish(j, &j.journal) })
+		return
+	default:
+		l.publish(j, &j.journal)
+		return
+	}
+	s.endTurn()
+}
+
+// publish sends the write of a journal to the followers, or only asks them to confirm the term if there is none. j waits
+// for the quorum, unless it is nil. publish ends the turn.
+func (l *leadership) publish(j *Job, journal *replica.Journal) {
+	s, log := l.s, l.s.l
+	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole}
+	var few [4]*follower
+	to, stragglers := few[:0], false
+	s.mu.Lock()
+	l.seq++
+	seq := l.seq
+	if r.Before = s.state.Version; journal.Wrote {
+		r.Kind, r.Version, r.Body, r.Time = slotlog.Append, journal.Version, journal.Changes, log.o.Store.Clock().Last()
+		s.state.Version = r.Version
+		s.remember(&r)
+	}
+	for i := range l.followers {
+		switch f := &l.followers[i]; {
+		case f.streams:
+			to = append(to, f)
+		case f.copy != nil:
+			f.copy.changed(r.Body)
+		default:
+			stragglers = true
+		}
+	}
+	if j != nil {
+		l.wait(j, &r)
+	}
+	if len(l.followers) == 0 || log.o.Faults.NoConfirm && l.committed == seq-1 && !journal.Wrote {
+		l.committed = seq
+	}
+	var then turn
+	if stragglers {
+		then = l.catchUp(false)
+	}
+	if cap(r.Body) > 0 && cap(r.Body) <= keptChanges {
+		l.changes = r.Body
+	}
+	s.mu.Unlock()
+	for _, f := range to {
+		f.out.send(&r, f, seq)
+	}
+	s.endTurn()
+	if then != nil {
+		then.begin()
+	}
+}
+
+// wait makes a job wait for the quorum of the last message.
+func (l *leadership) wait(j *Job, r *slotlog.Request) {
+	j.seq, j.since, j.size = l.seq, l.s.l.ticks.Load(), len(r.Body)
+	j.Here, j.Wrote, j.version = true, r.Kind == slotlog.Append, r.Version
+	l.pending.push(j)
+	l.count(j, 1)
+	switch j.op {
+	case opCommand:
+		l.s.l.counts.commands.Add(1)
+	case opWait:
+		l.claims = l.seq
+		for i := range l.followers {
+			l.followers[i].covered = false
+		}
+	}
+}
+
+// count counts a job that begins or ends to be pending.
+func (l *leadership) count(j *Job, n int) {
+	l.jobs, l.bytes = l.jobs+n, l.bytes+n*j.size
+	if j.Batch == nil {
+		l.own += n
+	}
+}
+
+// answered implements answerer. seq is 0 for writes that are sent again.
+func (f *follower) answered(seq uint64, a *slotlog.Answer, err error) {
+	l := f.l
+	l.s.mu.Lock()
+	switch {
+	case err == nil && a.Status == slotlog.Accepted:
+		f.vote, f.accepted = a.Vote(), max(f.accepted, seq)
+		if seq == l.claims {
+			f.covered, f.current = a.Covered, a.Current
+		}
+		if seq > l.committed && l.enough(func(f *follower) bool { return f.accepted >= seq }) {
+			l.committed = seq
+		}
+	case err == nil && a.Status == slotlog.Refused:
+		l.ended, l.s.highest = true, max(l.s.highest, a.Promised)
+	case seq >= f.since && f.streams:
+		f.streams = false
+		if x := l.catchUp(!l.streams()); x != nil {
+			l.s.mu.Unlock()
+			x.begin()
+			l.s.mu.Lock()
+		}
+	}
+	l.s.drive()
+}
+
+// finished returns the next job that can end, or nil.
+func (l *leadership) finished() turn {
+	if j := l.pending.head; j != nil && j.seq <= l.committed {
+		l.count(l.pending.pop(), -1)
+		j.Copies = l.having(j.seq)
+		switch j.op {
+		case opOutcome:
+			n, known := l.history.End(slotlog.Term(j.number))
+			if j.number = 0; known {
+				j.number = n + 1
+			}
+		case opLevel:
+			l.levelling.push(j)
+			if x := l.catchUp(true); x != nil {
+				return x
+			}
+			return l.finished()
+		}
+		return (*jobEnd)(j)
+	}
+	if j := l.levelling.head; j != nil && (l.ended || !l.awaits(j.seq)) {
+		j.number = uint64(l.having(j.seq))
+		return (*jobEnd)(l.levelling.pop())
+	}
+	return nil
+}
+
+// jobEnd is a job that has succeeded.
+type jobEnd Job
+
+func (j *jobEnd) begin() { (*Job)(j).end(nil) }
+
+// having returns the number of followers that have accepted a message.
+func (l *leadership) having(seq uint64) (n int) {
+	for i := range l.followers {
+		if l.followers[i].accepted >= seq {
+			n++
+		}
+	}
+	return n
+}
+
+// awaits reports whether another follower may yet accept a message.
+func (l *leadership) awaits(seq uint64) bool {
+	for i := range l.followers {
+		if f := &l.followers[i]; f.accepted < seq && (f.streams || f.copy != nil || f.tried < seq && f.up()) {
+			return true
+		}
+	}
+	return false
+}
+
+// giveUp removes the first pending jobs that meet a condition, and returns them.
+func (l *leadership) giveUp(while func(*Job) bool) queue {
+	jobs := l.pending.take(while)
+	for j := jobs.head; j != nil; j = j.next {
+		l.count(j, -1)
+	}
+	return jobs
+}

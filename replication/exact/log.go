@@ -1,0 +1,381 @@
+package exact
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
+)
+
+// Transport carries requests to the other members: see replication.Transport.
+type Transport interface {
+	Start(to ring.ID, since time.Duration, request []byte, done func(answer []byte, err error))
+	Gather(to ring.ID, request func([]byte) (since time.Duration, _ []byte), done func(answer []byte, err error))
+	Up(ring.ID) bool
+	NotSent(error) bool
+}
+
+// Keeper stores a few bytes in the node's data directory: see repair.Keeper.
+type Keeper interface {
+	Load() ([]byte, error)
+	Save([]byte) error
+}
+
+// Options are the parameters of New. All are required, except those that may be false or nil.
+type Options struct {
+	Store     *replica.Store
+	Transport Transport
+	Keeper    Keeper // may be nil
+	Upgraded  bool   // the directory was written by a version without logs, unless Keeper has something
+	Lost      bool   // the node may have forgotten what it has acknowledged
+
+	Timeout   time.Duration // of a call to another member
+	ClaimLife time.Duration // how long a key without a value stays logged
+
+	// Read reads plain records by quorum, in a task, whether or not their keys are logged.
+	Read func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error)
+	// Serve starts a command that another node has sent. Its job must get the batch. done takes the command's result, the
+	// position that must be durable before, and the error with which Start has ended it, if that is ErrElsewhere.
+	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
+	// Progress is called when this node has all logs that a change of the ring gives it. It must not wait.
+	Progress func()
+
+	Tasks  task.Tasks
+	Random func() uint64
+	Log    *slog.Logger
+
+	Faults Faults
+}
+
+// Faults are planted by a simulation, to show that its checks notice them. The zero value plants none.
+type Faults struct {
+	NoPromise    bool // a follower accepts writes of terms below its promise
+	NoHistory    bool // a deposed leader runs all of its open jobs again
+	NoConfirm    bool // a leader answers reads without asking whether it still leads
+	LostCounts   bool // an owner that has lost its data counts
+	OneRing      bool // only the old ring counts during a change, and nobody waits for the new one
+	NoPlainCheck bool // a key is moved to the log with the leader's own value
+}
+
+// View says who owns what by one decision on the ring. Neither it nor what its functions return may change.
+type View struct {
+	Cluster, Self ring.ID
+	Decision      uint64
+	Members, Gone []ring.ID
+	Owners        func(slot uint16) []ring.ID
+	Next          func(slot uint16) []ring.ID // the owners in the ring that a change leads to; nil: they are the same
+	Primary       func(slot uint16) ring.ID   // the member that clients are sent to; zero: unknown
+	Moving        bool                        // Next may return owners
+	Settled       bool                        // nobody uses another ring any more
+	Alone         bool                        // the cluster has only ever had this member
+}
+
+// Log carries out jobs through the logs of all slots.
+type Log struct {
+	o      Options
+	logged *replica.Logged
+	tick   time.Duration
+
+	view  atomic.Pointer[View]
+	slots [engine.Slots]atomic.Pointer[slot]
+	lost  [engine.Slots]atomic.Bool // see slotlog.State.Lost
+	life  atomic.Uint64             // see slotlog.Request.Fresh
+	saved atomic.Pointer[saved]
+	ready atomic.Bool // the states are loaded, and belong to the view's cluster
+
+	wanted atomic.Bool // somebody needs the logs switched on
+	agreed atomic.Bool // all members want that for strings, too
+	old    atomic.Pointer[[]ring.ID]
+
+	ticks    atomic.Int64
+	open     atomic.Int64 // jobs
+	copying  atomic.Int32 // tasks that bring followers up to date
+	kept     atomic.Int64 // bytes of recent writes
+	batchID  atomic.Uint64
+	arrived  atomic.Uint64 // the decision whose change has given this node all its logs
+	caughtUp atomic.Bool
+	counts   counts
+	writing  writing
+	outboxes sync.Map // ring.ID to *outbox
+
+	ctx                context.Context // ends with Close
+	cancel             context.CancelFunc
+	loops              task.Group
+	tasks              atomic.Int64
+	tickNow, surveyNow task.Signal
+
+	mu      sync.Mutex // guards the fields below
+	levels  map[ring.ID]level
+	lives   map[ring.ID]uint64 // of the other members
+	batches map[batchID]*Batch
+}
+
+const (
+	// patience is the number of ticks for which a job may wait for a leader, and then for a quorum: 4 s by default.
+	patience = 40
+	// maxOpen is the number of jobs from which no more are started.
+	maxOpen = 65_536
+	// MaxWrite bounds the changes of a command, in bytes, if there are followers.
+	MaxWrite = 16<<20 - 64<<10
+)
+
+// New returns a Log, which carries out nothing before Start. Nobody may use the store yet.
+func New(o Options) *Log {
+	l := &Log{
+		o: o, logged: o.Store.OpenLogged(o.ClaimLife), tick: min(o.Timeout, 500*time.Millisecond) / 5,
+		levels: map[ring.ID]level{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
+		tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
+	}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	l.batchID.Store(o.Random() >> 8)
+	l.load()
+	l.setLost(o.Lost)
+	return l
+}
+
+// Start starts the loops. It must be called at most once.
+func (l *Log) Start() {
+	for _, loop := range []func(){l.tickLoop, l.surveyLoop, l.sweepLoop} {
+		l.loops.Go(l.o.Tasks, loop)
+	}
+}
+
+// Close ends all jobs and tasks, and waits for them.
+func (l *Log) Close() {
+	l.cancel()
+	for l.tasks.Load() > 0 || l.open.Load() > 0 || l.busy() {
+		l.watch()
+		_ = task.Pause(context.Background(), l.o.Tasks, time.Millisecond)
+	}
+	l.loops.Wait()
+	l.watchBatches()
+}
+
+func (l *Log) closed() bool { return l.ctx.Err() != nil }
+
+// busy reports whether somebody has the turn of a slot.
+func (l *Log) busy() bool {
+	for s := range l.each {
+		s.mu.Lock()
+		busy := s.busy
+		s.mu.Unlock()
+		if busy {
+			return true
+		}
+	}
+	return false
+}
+
+// goTask and inline start a task that Close waits for.
+func (l *Log) goTask(f func(task.Tasks)) {
+	l.tasks.Add(1)
+	l.o.Tasks.Go(func() {
+		f(l.o.Tasks)
+		l.tasks.Add(-1)
+	})
+}
+
+func (l *Log) inline(f func(task.Tasks)) {
+	l.tasks.Add(1)
+	l.o.Tasks.Inline(func(t task.Tasks) {
+		f(t)
+		l.tasks.Add(-1)
+	})
+}
+
+// await is task.Await for calls that always end.
+func await[T any](t task.Tasks, start func(done func(T, error))) (T, error) {
+	return task.Await(context.Background(), t, start)
+}
+
+// awaitErr is await for calls without a result.
+func awaitErr(t task.Tasks, start func(done func(error))) error {
+	_, err := await(t, func(done func(struct{}, error)) { start(func(err error) { done(struct{}{}, err) }) })
+	return err
+}
+
+// commit calls done when a position is durable.
+func (l *Log) commit(pos engine.Position, done func(error)) {
+	if pos == 0 {
+		done(nil)
+		return
+	}
+	_ = l.o.Store.Flush() // Await reports the error if it matters to pos
+	l.o.Store.Await(pos, done)
+}
+
+// SetView replaces the view. Calls must not overlap.
+func (l *Log) SetView(v *View) {
+	if old := l.view.Load(); old != nil && (old.Cluster != v.Cluster || old.Self != v.Self) {
+		l.ready.Store(false)
+		l.setLost(false) // under its new name it has promised nothing
+	}
+	l.view.Store(v)
+	l.agree()
+	l.tickNow.Set()
+	l.surveyNow.Set()
+}
+
+// Lose says that the directory has turned out to be an old copy. It must be called while the store is sealed.
+func (l *Log) Lose() { l.setLost(true) }
+
+func (l *Log) setLost(lost bool) {
+	l.life.Store(l.o.Random())
+	for i := range l.lost {
+		l.lost[i].Store(lost && !l.o.Faults.LostCounts)
+	}
+	l.o.Store.Status().SetUnsure(lost && l.On())
+}
+
+// Lost reports whether this node may have forgotten something of a log.
+func (l *Log) Lost() bool {
+	for i := range l.lost {
+		if l.lost[i].Load() {
+			return l.On()
+		}
+	}
+	return false
+}
+
+// Behind reports whether this node is known or likely to lack writes of a log.
+func (l *Log) Behind() bool { return l.On() && !l.caughtUp.Load() }
+
+// Arrived reports whether this node has all logs that a decision gives it, and their other new owners have them too.
+func (l *Log) Arrived(decision uint64) bool {
+	return l.arrived.Load() == decision || l.o.Faults.OneRing
+}
+
+// owners returns the owners of a slot.
+func (l *Log) owners(v *View, slot uint16) slotlog.Owners {
+	o := slotlog.Owners{First: v.Owners(slot), Gone: v.Gone}
+	if v.Moving && !l.o.Faults.OneRing {
+		o.Second = v.Next(slot)
+	}
+	return o
+}
+
+// up reports whether a member can be called. This node always can.
+func (l *Log) up(v *View, id ring.ID) bool { return id == v.Self || l.o.Transport.Up(id) }
+
+// reaches reports whether the owners that can be called may be a quorum.
+func (l *Log) reaches(v *View, o *slotlog.Owners) bool {
+	return o.Enough(func(id ring.ID) slotlog.Vote { return voteIf(l.up(v, id)) })
+}
+
+func voteIf(yes bool) slotlog.Vote {
+	if yes {
+		return slotlog.Full
+	}
+	return slotlog.None
+}
+
+// first returns the owner that should lead a slot, except for some. It returns zero if none can be reached.
+func (l *Log) first(v *View, slot uint16, except []ring.ID) ring.ID {
+	owners := v.Owners(slot)
+	will := func(id ring.ID) bool { return !slices.Contains(except, id) && l.up(v, id) && !l.Excludes(id) }
+	if id := v.Primary(slot); slices.Contains(owners, id) && will(id) {
+		return id
+	}
+	if i := slices.IndexFunc(owners, will); i >= 0 {
+		return owners[i]
+	}
+	return ring.ID{}
+}
+
+// slot returns a slot, which it creates at its first use.
+func (l *Log) slot(n uint16) *slot {
+	if s := l.slots[n].Load(); s != nil {
+		return s
+	}
+	l.slots[n].CompareAndSwap(nil, &slot{l: l, n: n})
+	return l.slots[n].Load()
+}
+
+// each yields the slots that have been used.
+func (l *Log) each(yield func(*slot) bool) {
+	for i := range l.slots {
+		if s := l.slots[i].Load(); s != nil && !yield(s) {
+			return
+		}
+	}
+}
+
+// tickLoop keeps the directory up to date, and ends what has waited for too long.
+func (l *Log) tickLoop() {
+	var up []ring.ID
+	for last := l.o.Tasks.Now(); !l.closed(); l.tickNow.Wait(l.ctx, l.tick) {
+		l.prepare()
+		if now := l.o.Tasks.Now(); now-last >= l.tick {
+			last = now
+			l.ticks.Add(1)
+			up = l.watchMembers(up)
+			l.watch()
+		}
+	}
+}
+
+// watch ends the jobs that have waited for too long, and lets the others try again.
+func (l *Log) watch() {
+	l.watchBatches()
+	if l.open.Load() == 0 && l.kept.Load() == 0 {
+		return
+	}
+	for s := range l.each {
+		if s.open.Load() > 0 || s.keeps.Load() {
+			s.watch()
+		}
+	}
+}
+
+// watchMembers starts a survey if a member has come or gone. It returns those that answer.
+func (l *Log) watchMembers(before []ring.ID) []ring.ID {
+	v := l.view.Load()
+	if v == nil {
+		return nil
+	}
+	up := slices.DeleteFunc(slices.Clone(v.Members), func(id ring.ID) bool { return !l.up(v, id) })
+	if !slices.Equal(up, before) {
+		l.surveyNow.Set()
+	}
+	return up
+}
+
+// counts are the totals of Counters.
+type counts struct {
+	commands, forwarded, elections, moved, reruns, inDoubt, noMajority, copies, copiedBytes atomic.Int64
+}
+
+// Counters are totals since the start, and current values.
+type Counters struct {
+	On          bool  // the logs are in use
+	Commands    int64 // that this node has run as a leader
+	Forwarded   int64 // commands that it has sent to a leader
+	Elections   int64 // terms that it has won
+	Moved       int64 // keys that it has moved to a log
+	Reruns      int64 // commands that ran again, because their write was not in the next leader's log
+	InDoubt     int64 // commands that ended with ErrInDoubt
+	NoMajority  int64 // and with ErrNoMajority
+	Copies      int64 // times that it has compared a follower's entries with its own
+	CopiedBytes int64 // of the messages for that, in both directions
+	Claims      int64 // current number of keys that stay logged for a while
+	Open        int64 // jobs under way
+}
+
+// Counters returns the counters.
+func (l *Log) Counters() Counters {
+	c := &l.counts
+	return Counters{
+		On: l.On(), Commands: c.commands.Load(), Forwarded: c.forwarded.Load(), Elections: c.elections.Load(),
+		Moved: c.moved.Load(), Reruns: c.reruns.Load(), InDoubt: c.inDoubt.Load(), NoMajority: c.noMajority.Load(),
+		Copies: c.copies.Load(), CopiedBytes: c.copiedBytes.Load(), Claims: l.logged.Claims(), Open: l.open.Load(),
+	}
+}

@@ -1,0 +1,125 @@
+package exact
+
+import (
+	"encoding/binary"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/engine/memory"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
+)
+
+// Several members are tested in package sim.
+
+// alone is the transport of a member that reaches nobody.
+type alone struct{ Transport }
+
+func (alone) Up(ring.ID) bool { return false }
+
+// kept is a Keeper in memory.
+type kept []byte
+
+func (k *kept) Load() ([]byte, error) { return *k, nil }
+func (k *kept) Save(b []byte) error   { *k = b; return nil }
+
+// startAlone starts the log of the only member of a cluster.
+func startAlone(t *testing.T, keeper Keeper) *Log {
+	log, self, tasks := slog.New(slog.DiscardHandler), []ring.ID{{1}}, task.NewReal()
+	store := replica.Open(replica.Options{Engine: memory.New(), Actor: 1, Replicated: true, Manual: true, Log: log,
+		Clock: record.NewClock(func() int64 { return time.Now().UnixMilli() })})
+	l := New(Options{
+		Store: store, Transport: alone{}, Keeper: keeper, Timeout: time.Second, ClaimLife: time.Minute,
+		Tasks: tasks, Random: func() uint64 { return 7 }, Log: log,
+		Read: func(_ task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
+			return make([]record.Versioned, len(keys)), nil
+		},
+		Serve: func(_ *Batch, _ [][]byte, done func([][]byte, engine.Position, error)) {
+			done(nil, 0, errors.New("there are no commands"))
+		},
+	})
+	l.SetView(&View{
+		Cluster: ring.ID{9}, Self: self[0], Decision: 1, Members: self, Settled: true, Alone: true,
+		Owners: func(uint16) []ring.ID { return self }, Primary: func(uint16) ring.ID { return self[0] },
+	})
+	l.Start()
+	t.Cleanup(func() {
+		l.Close()
+		tasks.Close()
+		store.Close()
+	})
+	return l
+}
+
+func level0(l *Log) error {
+	ended := make(chan error, 1)
+	l.Level(0, func(_ int, err error) { ended <- err })
+	return <-ended
+}
+
+// TestLogsAreOffUntilTheyAreNeeded is what lets an upgraded cluster go back.
+func TestLogsAreOffUntilTheyAreNeeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := new(kept)
+		l := startAlone(t, file)
+		for _, want := range []bool{false, true} {
+			synctest.Wait()
+			if used, err := Used(*file); used != want || l.On() != want || err != nil {
+				t.Errorf("the file has %q, %v; want it used: %v", *file, err, want)
+			}
+			if err := level0(l); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
+
+func FuzzSaved(f *testing.F) {
+	f.Add((&saved{level: on, used: true, member: "a/b", decision: 3}).encode())
+	f.Add([]byte("\ufeffheld false a/b 1\r\n"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if s, err := decodeSaved(data); err == nil {
+			if again, err := decodeSaved(s.encode()); again != s || err != nil {
+				t.Errorf("%+v became %+v, %v", s, again, err)
+			}
+		}
+	})
+}
+
+// FuzzHandle checks that each message of another member is answered.
+func FuzzHandle(f *testing.F) {
+	term := slotlog.Term(0).Next(1) + 5
+	for kind := slotlog.Promise; kind <= slotlog.Finish; kind++ {
+		r := slotlog.Request{Kind: slotlog.Begin, Slot: 3, Term: term - 1, Number: 1}
+		b := r.Append([]byte{kindRequests, version})
+		r.Kind, r.Version = kind, slotlog.Version{Term: r.Term, N: 1}
+		r.Body = slotlog.AppendChange(nil, replica.HistorySpace, []byte("v"), new([16]byte), nil, nil, []byte{1, 1})
+		f.Add(r.Append(b))
+	}
+	for o := range ops {
+		f.Add(slotlog.AppendWords([]byte{kindRun, version, 1, 3, byte(o), 0}, [][]byte{[]byte("\x00key")}))
+	}
+	f.Add(binary.AppendUvarint([]byte{kindAwait, version}, 1))
+	f.Add(appendFixed([]byte{kindSurvey, version, byte(on), 1}, 0, 0))
+	f.Fuzz(func(t *testing.T, message []byte) {
+		synctest.Test(t, func(t *testing.T) {
+			l, answered := startAlone(t, nil), make(chan struct{})
+			if err := level0(l); err != nil {
+				t.Fatal(err)
+			}
+			l.Handle(ring.ID{2}, message, func([]byte, error) { close(answered) })
+			select {
+			case <-answered:
+			case <-time.After(time.Minute):
+				t.Error("there is no answer")
+			}
+		})
+	})
+}

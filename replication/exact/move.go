@@ -1,0 +1,198 @@
+package exact
+
+import (
+	"bytes"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+)
+
+const (
+	// A job has keys moved for it at most maxMoves times. A script needs several if it finds the names of keys in others.
+	// From patientMoves on, it does not wait for plain writes that keep arriving.
+	maxMoves     = 64
+	patientMoves = 4
+	// maxRounds is how often claims are written until they have seen all plain writes.
+	maxRounds = 16
+	// The keys of further jobs are moved together with those that are needed, up to moveAhead. One write has up to
+	// moveKeys of them, and more than one only within moveBytes.
+	moveAhead = 128
+	moveKeys  = 256
+	moveBytes = 4 << 20
+)
+
+// move returns what moves keys to the log for the first job of a queue: see slotlog.Claim. No job runs meanwhile.
+func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
+	s.preparing = true
+	j.moves++
+	var replaced uint64
+	if j.op == opSync {
+		replaced = j.number
+	}
+	keys, needed := s.keysAhead(j, keys)
+	return turnFunc(func() {
+		s.l.inline(func(t task.Tasks) {
+			var err error
+			for from := 0; from < len(keys) && err == nil; from += moveKeys {
+				err = l.move(t, keys[from:min(from+moveKeys, len(keys))], needed-from, replaced)
+			}
+			s.moved(j, err)
+		})
+	})
+}
+
+// keysAhead returns copies of the distinct keys that j needs, followed by those of the jobs behind it.
+func (s *slot) keysAhead(j *Job, keys []engine.Key) (all []engine.Key, needed int) {
+	known := map[string]bool{}
+	add := func(k engine.Key) {
+		if k.Space == 0 && !known[string(k.Name)] {
+			k.Name = bytes.Clone(k.Name)
+			known[string(k.Name)], all = true, append(all, k)
+		}
+	}
+	for _, k := range keys {
+		add(k)
+	}
+	needed = len(all)
+	for x, n := j.next, 0; x != nil && n < moveAhead; x, n = x.next, n+1 {
+		for i := 0; x.op == opCommand && i < min(x.own, moveAhead); i++ {
+			add(x.Txn.KeyAt(i))
+		}
+	}
+	return all, needed
+}
+
+// moved lets the jobs go on after a move for j, which may have ended meanwhile.
+func (s *slot) moved(j *Job, err error) {
+	var failed queue
+	s.mu.Lock()
+	for _, q := range []*queue{&s.own, &s.sent} {
+		switch {
+		case q.head != j || err == nil:
+		case err == errDeposed:
+			j.moves = 0
+		default:
+			failed.push(q.pop())
+		}
+	}
+	s.preparing = false
+	s.drive()
+	failed.end(err)
+}
+
+// move moves keys to the log. Those from the index needed on are left out if they are there already.
+func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, replaced uint64) error {
+	log := l.s.l
+	all, err := await(t, func(done func([]replica.Standing, error)) { log.logged.Standings(keys, log.now(), done) })
+	if err != nil {
+		return err
+	}
+	var group []engine.Key
+	var standings []replica.Standing
+	size := 0
+	for i := range all {
+		if i < needed || !all[i].Settled {
+			group, standings = append(group, keys[i]), append(standings, all[i])
+			for _, v := range all[i].Plain.Values {
+				size += len(v.Value)
+			}
+		}
+		if len(group) > 0 && (size >= moveBytes || i == len(all)-1) {
+			if err := l.moveGroup(t, group, standings, replaced); err != nil {
+				return err
+			}
+			group, standings, size = nil, nil, 0
+		}
+	}
+	return nil
+}
+
+// moveGroup writes claims until they have seen all plain writes that may have succeeded, and settles them.
+func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.Standing, replaced uint64) error {
+	log := l.s.l
+	claims := make([]slotlog.Claim, len(keys))
+	for round := range maxRounds {
+		now := log.now()
+		next := func(floor record.HLC) record.HLC { return log.o.Store.Clock().After(floor, now) }
+		var changes []byte
+		for i := range claims {
+			claims[i] = all[i].Claim.Plan(&all[i].Plain, now, next)
+			changes = replica.AppendClaim(changes, keys[i], &claims[i], now)
+		}
+		covered, current, err := l.claim(t, changes)
+		if err != nil {
+			return err
+		}
+		// Owners that are not current may lack writes that went to other members. A read by quorum finds these.
+		if covered && (current || round > 0) || log.o.Faults.NoPlainCheck {
+			return l.settle(t, keys, claims, replaced)
+		}
+		found, err := log.o.Read(t, keys)
+		if err != nil {
+			return err
+		}
+		for i := range all {
+			all[i].Plain = record.Merge(&all[i].Plain, &found[i])
+		}
+	}
+	return errRestless
+}
+
+// applied is a function as a replica.Applier.
+type applied func(replica.Applied, error)
+
+func (f applied) Applied(a replica.Applied) { f(a, a.Err) }
+
+// claim writes moving claims, and waits for a quorum. It reports whether they cover the plain records of a quorum, and
+// whether that is one of current owners.
+func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool, err error) {
+	s := l.s
+	journal, err := l.ownWrite(t)
+	if err != nil {
+		return false, false, err
+	}
+	journal.Wrote, journal.Changes = true, changes
+	to := slotlog.State{Version: journal.Version, Promised: l.term}
+	own, err := await(t, func(done func(replica.Applied, error)) { s.l.logged.Apply(s.n, changes, to, to, applied(done)) })
+	if err != nil {
+		s.endTurn()
+		return false, false, err
+	}
+	current = s.l.o.Store.Status().Current()
+	err = awaitErr(t, func(done func(error)) {
+		j := s.l.newJob(opWait, nil, 0, func(_ *Job, err error) { done(err) })
+		j.s = s
+		s.open.Add(1)
+		s.l.open.Add(1)
+		l.publish(j, journal)
+	})
+	if err == nil { // the plain values must not go before this node's part of the quorum is durable
+		err = awaitErr(t, func(done func(error)) { s.l.commit(own.Pos, done) })
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	covered = own.Covered && l.enough(func(f *follower) bool { return f.covered })
+	return covered, current && l.enough(func(f *follower) bool { return f.covered && f.current }), err
+}
+
+// settle gives the keys their values in the log. Nobody waits for the quorum, because later messages do.
+func (l *leadership) settle(t task.Tasks, keys []engine.Key, claims []slotlog.Claim, replaced uint64) error {
+	journal, err := l.ownWrite(t)
+	if err != nil {
+		return err
+	}
+	pos, err := await(t, func(done func(engine.Position, error)) { l.s.l.logged.Settle(keys, claims, replaced, journal, done) })
+	if l.s.pos = max(l.s.pos, pos); err != nil {
+		l.s.endTurn()
+		return err
+	}
+	if journal.Tidies() {
+		_ = awaitErr(t, func(done func(error)) { journal.Tidy(func() { done(nil) }) })
+	}
+	l.s.l.counts.moved.Add(int64(len(keys)))
+	l.publish(nil, journal)
+	return nil
+}

@@ -1,0 +1,190 @@
+package exact
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
+)
+
+// Kinds of the messages between members. Each message and each answer begins with its kind and the version.
+const (
+	kindRequests = 32 + iota // slotlog.Requests up to the end; the answer has a slotlog.Answer for each
+	kindRun                  // see forward.go
+	kindAwait
+	kindSurvey // see survey.go
+
+	version = 1
+)
+
+// Handles reports whether a message between members is one for Handle.
+func Handles(message []byte) bool { return len(message) > 0 && message[0] >= kindRequests }
+
+// Forwards reports whether a message has jobs, which must not arrive twice.
+func Forwards(message []byte) bool { return len(message) > 0 && message[0] == kindRun }
+
+// Handle answers a message of another member. It does not wait. answer is called once, from any goroutine.
+func (l *Log) Handle(from ring.ID, message []byte, answer func([]byte, error)) {
+	if len(message) < 2 || message[1] != version {
+		answer(nil, slotlog.ErrFormat)
+		return
+	}
+	switch r := slotlog.NewReader(message[2:]); message[0] {
+	case kindRequests:
+		l.follow(&r, answer)
+	case kindRun:
+		l.serve(from, &r, answer)
+	case kindAwait:
+		l.serveAwait(from, &r, answer)
+	case kindSurvey:
+		answer(l.answerSurvey(from, &r))
+	default:
+		answer(nil, slotlog.ErrFormat)
+	}
+}
+
+// open returns a reader for the answer to a message of a kind.
+func open(kind byte, answer []byte, err error) (slotlog.Reader, error) {
+	if err == nil && (len(answer) < 2 || answer[0] != kind || answer[1] != version) {
+		err = slotlog.ErrFormat
+	}
+	if err != nil {
+		return slotlog.Reader{}, err
+	}
+	return slotlog.NewReader(answer[2:]), nil
+}
+
+// answerer takes the answer to a request, which is valid until it returns.
+type answerer interface {
+	answered(tag uint64, a *slotlog.Answer, err error)
+}
+
+type answerFunc func(slotlog.Answer, error)
+
+func (f answerFunc) answered(_ uint64, a *slotlog.Answer, err error) { f(*a, err) }
+
+// outbox collects the requests about all slots that are about to be sent to one member.
+type outbox struct {
+	l     *Log
+	to    ring.ID
+	spare sync.Pool // of *parcel
+
+	mu   sync.Mutex // guards open, and the parcel in it
+	open *parcel    // takes further requests
+}
+
+// parcel is one message with requests. It grows until the transport is about to send it.
+type parcel struct {
+	of       *outbox
+	requests []byte
+	waiters  []waiter
+	answer   slotlog.Answer
+
+	message func([]byte) (time.Duration, []byte) // the method appendTo, allocated once
+	ended   func([]byte, error)                  // the method end, allocated once
+	uses    atomic.Int32                         // calls of these two that are still to come
+}
+
+type waiter struct {
+	to  answerer
+	tag uint64
+}
+
+// Bounds of a parcel, unless it has only one request.
+const (
+	parcelRequests = 512
+	parcelBytes    = 128 << 10
+)
+
+func (l *Log) outbox(to ring.ID) *outbox {
+	o, ok := l.outboxes.Load(to)
+	if !ok {
+		o, _ = l.outboxes.LoadOrStore(to, &outbox{l: l, to: to})
+	}
+	return o.(*outbox)
+}
+
+// ask sends a request together with others.
+func (l *Log) ask(to ring.ID, r *slotlog.Request, done func(slotlog.Answer, error)) {
+	l.outbox(to).send(r, answerFunc(done), 0)
+}
+
+// askAlone sends a request that may take a while, so that no others wait for its answer.
+func (l *Log) askAlone(to ring.ID, r *slotlog.Request, done func(slotlog.Answer, error)) {
+	l.o.Transport.Start(to, 0, r.Append([]byte{kindRequests, version}), func(b []byte, err error) {
+		var a slotlog.Answer
+		reader, err := open(kindRequests, b, err)
+		if reader.Answer(&a); err == nil {
+			err = reader.End()
+		}
+		done(a, err)
+	})
+}
+
+// send copies a request. The answer may come before it returns.
+func (o *outbox) send(r *slotlog.Request, to answerer, tag uint64) {
+	o.mu.Lock()
+	p, created := o.open, false
+	if p == nil || len(r.Body) > parcelBytes {
+		p, created = o.create(), true
+	}
+	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, waiter{to, tag})
+	if o.open = p; len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
+		o.open = nil
+	}
+	o.mu.Unlock()
+	if created {
+		o.l.o.Transport.Gather(o.to, p.message, p.ended)
+	}
+}
+
+func (o *outbox) create() *parcel {
+	p, _ := o.spare.Get().(*parcel)
+	if p == nil {
+		p = &parcel{of: o}
+		p.message, p.ended = p.appendTo, p.end
+	}
+	p.uses.Store(2)
+	return p
+}
+
+// close makes later requests use another parcel.
+func (p *parcel) close() {
+	p.of.mu.Lock()
+	if p.of.open == p {
+		p.of.open = nil
+	}
+	p.of.mu.Unlock()
+}
+
+// appendTo closes the parcel and appends its message.
+func (p *parcel) appendTo(b []byte) (time.Duration, []byte) {
+	p.close()
+	b = append(append(b, kindRequests, version), p.requests...)
+	p.release()
+	return 0, b
+}
+
+// end passes the answers on.
+func (p *parcel) end(b []byte, err error) {
+	p.close() // possibly it was never sent
+	r, err := open(kindRequests, b, err)
+	for _, w := range p.waiters {
+		if r.Answer(&p.answer); err == nil {
+			err = r.Err()
+		}
+		w.to.answered(w.tag, &p.answer, err)
+	}
+	p.release()
+}
+
+// release reuses the parcel when the transport does not need it any more.
+func (p *parcel) release() {
+	if p.uses.Add(-1) == 0 && cap(p.requests) <= 2*parcelBytes {
+		clear(p.waiters)
+		p.requests, p.waiters, p.answer = p.requests[:0], p.waiters[:0], slotlog.Answer{}
+		p.of.spare.Put(p)
+	}
+}

@@ -1,0 +1,187 @@
+package exact
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
+)
+
+// Batch is the jobs of one slot that another node has sent in one message.
+type Batch struct {
+	From ring.ID
+
+	l       *Log
+	id      batchID
+	refused atomic.Bool             // no more of its jobs may run
+	via     atomic.Pointer[ring.ID] // the owner that leads instead
+	results []result
+	pos     []engine.Position
+	left    atomic.Int32
+
+	// Log.mu guards the fields below.
+	answer func([]byte, error) // of the call that waits; nil: there is none
+	since  int64               // the tick of that call
+	out    []byte              // the answer, once all jobs have ended
+}
+
+type batchID struct {
+	from   ring.ID
+	number uint64
+}
+
+// A call for a batch is answered after answerTicks at the latest, which is before its timeout.
+const answerTicks = 2
+
+var errNoBatch = errors.New("exact: there is no such batch")
+
+// refuse makes the jobs of the batch go elsewhere that have not run yet.
+func (b *Batch) refuse(via ring.ID) {
+	if b.refused.Store(true); !via.IsZero() {
+		b.via.Store(&via)
+	}
+}
+
+// serve starts the jobs of a message of kindRun.
+func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
+	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
+	slot := uint16(r.Below(engine.Slots))
+	for r.More() && len(b.results) < batchJobs {
+		b.results = append(b.results, result{r.Below(int(ops)), r.Number(), r.Words()}) // not yet a result
+	}
+	if err := r.End(); err != nil {
+		answer(nil, err)
+		return
+	}
+	jobs := slices.Clone(b.results)
+	b.pos = make([]engine.Position, len(jobs))
+	b.left.Store(int32(len(jobs)) + 1)
+	l.mu.Lock()
+	l.batches[b.id] = b
+	l.mu.Unlock()
+	for i, x := range jobs {
+		if l.closed() || l.now() == 0 { // the time is not known yet
+			b.ended(i, result{}, ErrElsewhere)
+		} else {
+			b.start(i, slot, op(x.code), x.number, x.words)
+		}
+	}
+	b.jobDone()
+}
+
+// start starts the i-th job.
+func (b *Batch) start(i int, slot uint16, o op, number uint64, words [][]byte) {
+	if o == opCommand {
+		b.l.o.Serve(b, words, func(words [][]byte, pos engine.Position, err error) {
+			b.pos[i] = pos
+			b.ended(i, result{words: words}, err)
+		})
+		return
+	}
+	keys, ok := keysOf(slot, words)
+	if !ok || (len(keys) == 0) != (o == opLevel || o == opOutcome) {
+		b.ended(i, result{}, slotlog.ErrFormat)
+		return
+	}
+	j := b.l.newJob(o, keys, number, func(j *Job, err error) {
+		b.pos[i] = j.pos
+		b.ended(i, result{number: j.number, words: j.valueWords()}, err)
+	})
+	j.Batch = b
+	b.l.start(slot, j)
+}
+
+// ended takes the result of the i-th job.
+func (b *Batch) ended(i int, r result, err error) {
+	var reply interface{ Reply() string }
+	switch {
+	case err == nil:
+	case err == ErrElsewhere:
+		r = result{code: refused}
+	case errors.As(err, &reply):
+		r = result{code: failed, words: [][]byte{[]byte(reply.Reply())}}
+	default:
+		r = result{code: failed, words: [][]byte{[]byte("ERR " + err.Error())}}
+	}
+	b.results[i] = r
+	b.jobDone()
+}
+
+// jobDone answers after the last job, when what the jobs have seen is durable here.
+func (b *Batch) jobDone() {
+	if b.left.Add(-1) > 0 {
+		return
+	}
+	b.l.commit(slices.Max(append(b.pos, 0)), func(err error) {
+		out := []byte{kindRun, version, 1}
+		if via := b.via.Load(); via != nil {
+			out = slotlog.AppendBytes(out, via[:])
+		} else {
+			out = append(out, 0)
+		}
+		for i, r := range b.results {
+			if err != nil && b.pos[i] != 0 {
+				r = result{code: failed, words: [][]byte{[]byte(ErrInDoubt.Text)}}
+			}
+			out = slotlog.AppendWords(binary.AppendUvarint(append(out, byte(r.code)), r.number), r.words)
+		}
+		b.l.mu.Lock()
+		answer := b.answer
+		if b.out, b.answer = out, nil; answer != nil {
+			delete(b.l.batches, b.id)
+		}
+		b.l.mu.Unlock()
+		if answer != nil {
+			answer(out, nil)
+		}
+	})
+}
+
+// serveAwait answers a message of kindAwait.
+func (l *Log) serveAwait(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
+	id := batchID{from, r.Number()}
+	l.mu.Lock()
+	switch b := l.batches[id]; {
+	case r.End() != nil || b == nil || b.answer != nil || l.closed():
+		l.mu.Unlock()
+		answer(nil, errNoBatch)
+	case b.out != nil:
+		delete(l.batches, id)
+		l.mu.Unlock()
+		answer(b.out, nil)
+	default:
+		b.answer, b.since = answer, l.ticks.Load()
+		l.mu.Unlock()
+	}
+}
+
+// watchBatches answers the calls that have waited for long, and forgets the results that nobody asks for.
+func (l *Log) watchBatches() {
+	type call struct {
+		id     batchID
+		answer func([]byte, error)
+	}
+	var due []call
+	now := l.ticks.Load()
+	l.mu.Lock()
+	for id, b := range l.batches {
+		switch {
+		case b.answer != nil && (now-b.since >= answerTicks || l.closed() && l.open.Load() == 0):
+			due, b.answer, b.since = append(due, call{id, b.answer}), nil, now
+		case b.answer == nil && now-b.since > patience:
+			delete(l.batches, id)
+		}
+	}
+	l.mu.Unlock()
+	slices.SortFunc(due, func(a, b call) int { // so that a simulation can be repeated
+		return cmp.Or(a.id.from.Compare(b.id.from), cmp.Compare(a.id.number, b.id.number))
+	})
+	for _, c := range due {
+		c.answer([]byte{kindRun, version, 0}, nil)
+	}
+}

@@ -1,0 +1,353 @@
+package exact
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
+)
+
+// slot is this node's part in the log of one slot. Whoever has changed something calls drive, which does what has
+// become possible.
+type slot struct {
+	l     *Log
+	n     uint16
+	open  atomic.Int32 // jobs
+	keeps atomic.Bool  // it has recent writes
+
+	pos engine.Position // of the last write here. It belongs to whoever has the turn
+
+	mu      sync.Mutex // guards the fields below
+	state   slotlog.State
+	asked   slotlog.Term // the last term that this node has promised in a fresh election
+	highest slotlog.Term // that another owner has reported
+	copy    uint64       // the number of the copy that this node is getting in the promised term; 0: none
+	recent  []recentWrite
+
+	driving bool   // a goroutine is in drive
+	busy    bool   // somebody has the turn
+	turns   []turn // those that wait for it, before all jobs
+
+	// Jobs that other nodes have sent never wait for this node's own, because those may be waiting at these nodes.
+	own, sent  queue
+	ownFirst   bool // the two queues take turns
+	lead       *leadership
+	preparing  bool // a task elects or moves keys, or the slot pauses, so no job runs here
+	forwarding bool // own jobs are at another node, or wait to be sent again
+	doubts     int  // tasks that find out what has become of own jobs
+	failures   int  // attempts in a row that have brought no job further
+	whole      bool // the next election must wait for all owners
+
+	// via is an owner that leads in place of the primary, up to the tick viaUntil. If this node is behind it, that
+	// holds until it has caught up.
+	via      ring.ID
+	viaUntil int64
+	behind   bool
+	avoided  []ring.ID // owners that have refused the waiting jobs
+}
+
+// turn is something that needs the turn of a slot. It must call endTurn.
+type turn interface{ begin() }
+
+type turnFunc func()
+
+func (f turnFunc) begin() { f() }
+
+const (
+	// maxSteps is the number of things that a goroutine does for a slot before it leaves the rest to a task.
+	maxSteps = 1024
+	// viaTicks is how long an owner leads in place of the primary before that is asked again.
+	viaTicks = 3
+)
+
+// stateNow returns the state, including whether it is lost. The caller must hold mu.
+func (s *slot) stateNow() slotlog.State {
+	state := s.state
+	state.Lost = s.l.lost[s.n].Load()
+	return state
+}
+
+func (s *slot) queueOf(j *Job) *queue {
+	if j.Batch != nil {
+		return &s.sent
+	}
+	return &s.own
+}
+
+// inTurn has x begin when it gets the turn.
+func (s *slot) inTurn(x turn) {
+	s.mu.Lock()
+	if !s.busy && !s.driving && len(s.turns) == 0 {
+		s.busy = true
+		s.mu.Unlock()
+		x.begin()
+		return
+	}
+	s.turns = append(s.turns, x)
+	s.drive()
+}
+
+// takeTurn waits for the turn.
+func (s *slot) takeTurn(t task.Tasks) {
+	got := t.NewSignal()
+	s.inTurn(turnFunc(got.Set))
+	got.Wait(context.Background(), -1)
+}
+
+func (s *slot) endTurn() {
+	s.mu.Lock()
+	s.busy = false
+	s.drive()
+}
+
+// change makes a change with mu held, and drives on.
+func (s *slot) change(f func()) {
+	s.mu.Lock()
+	f()
+	s.drive()
+}
+
+// drive does what is possible. The caller must hold mu, which drive releases. If another goroutine is driving, or this
+// one further up its stack, the work is left to that.
+func (s *slot) drive() {
+	if s.driving {
+		s.mu.Unlock()
+		return
+	}
+	s.driving = true
+	for range maxSteps {
+		x := s.next()
+		if x == nil {
+			s.driving = false
+			s.mu.Unlock()
+			return
+		}
+		s.mu.Unlock()
+		x.begin()
+		s.mu.Lock()
+	}
+	s.mu.Unlock()
+	s.l.goTask(func(task.Tasks) { s.change(func() { s.driving = false }) })
+}
+
+// next decides what to do next, or returns nil. Not everything that it returns has the turn.
+func (s *slot) next() turn {
+	if l := s.lead; l != nil {
+		if x := l.finished(); x != nil {
+			return x
+		}
+	}
+	switch {
+	case s.busy:
+		return nil
+	case s.lead != nil && s.lead.ended:
+		return s.stepDown()
+	case len(s.turns) > 0:
+		x := s.turns[0]
+		s.turns[0], s.turns, s.busy = nil, s.turns[1:], true
+		return x
+	case s.own.head == nil && s.sent.head == nil:
+		return nil
+	}
+	v := s.l.view.Load()
+	if v == nil || s.l.closed() {
+		return s.failAll(ErrNoMajority)
+	}
+	if s.ownFirst = !s.ownFirst; s.ownFirst {
+		if x := s.nextOwn(v); x != nil {
+			return x
+		}
+		return s.nextSent(v)
+	}
+	if x := s.nextSent(v); x != nil {
+		return x
+	}
+	return s.nextOwn(v)
+}
+
+// nextOwn decides on the first of this node's own jobs.
+func (s *slot) nextOwn(v *View) turn {
+	if s.own.head == nil || s.forwarding || s.doubts > 0 {
+		return nil
+	}
+	to := s.target(v)
+	switch {
+	case to == v.Self:
+		return s.runHere(v, &s.own)
+	case to.IsZero() && s.avoided == nil:
+		return ending(s.own.take(anyJob), ErrNoMajority)
+	case to.IsZero():
+		s.avoided = nil
+		return s.pause(&s.forwarding)
+	case s.preparing || s.lead != nil && s.lead.own > 0: // the earlier ones must end first
+		return nil
+	}
+	switch err := s.l.maySwitchOn(v); err { // an older version would not say that it has done nothing
+	case nil:
+		return s.forward(to)
+	case errRetry:
+		return s.pause(&s.forwarding)
+	default:
+		return ending(s.own.take(anyJob), err)
+	}
+}
+
+// nextSent decides on the first job that another node has sent. It runs here, or not at all.
+func (s *slot) nextSent(v *View) turn {
+	j := s.sent.head
+	if j == nil {
+		return nil
+	}
+	if via := s.leadsInstead(v); !via.IsZero() && via != v.Self || !slices.Contains(v.Owners(s.n), v.Self) {
+		j.Batch.refuse(via)
+	}
+	if j.Batch.refused.Load() {
+		return ending(s.sent.take(func(x *Job) bool { return x.Batch == j.Batch }), ErrElsewhere)
+	}
+	return s.runHere(v, &s.sent)
+}
+
+// leadsInstead returns the owner that leads in place of the primary, or zero.
+func (s *slot) leadsInstead(v *View) ring.ID {
+	if s.via.IsZero() {
+		return s.via
+	}
+	if !s.behind && s.l.ticks.Load() > s.viaUntil || !s.l.up(v, s.via) || !slices.Contains(v.Owners(s.n), s.via) {
+		s.via, s.behind = ring.ID{}, false
+	}
+	return s.via
+}
+
+// goVia makes an owner lead in place of the primary.
+func (s *slot) goVia(id ring.ID, behind bool) {
+	s.via, s.viaUntil, s.behind = id, s.l.ticks.Load()+viaTicks, behind
+}
+
+// target returns the owner that is to run this node's jobs, or zero.
+func (s *slot) target(v *View) ring.ID {
+	if via := s.leadsInstead(v); !via.IsZero() {
+		return via
+	}
+	return s.l.first(v, s.n, s.avoided)
+}
+
+// runHere decides on the first job of a queue, which this node is to run as the leader.
+func (s *slot) runHere(v *View, q *queue) turn {
+	l, j := s.lead, q.head
+	if s.preparing {
+		return nil
+	}
+	if j.op == opLevel && j.number == 1 {
+		j.number, s.whole = 0, true
+	}
+	if l == nil || l.term.Decision() != v.Decision || s.whole {
+		if l != nil && l.pending.head != nil {
+			return nil
+		}
+		if l != nil {
+			return s.stepDown()
+		}
+		s.preparing = true
+		return turnFunc(func() { s.l.inline(func(t task.Tasks) { s.prepared(s.elect(t, v)) }) })
+	}
+	switch {
+	case !l.reaches():
+		return ending(q.take(anyJob), ErrNoMajority)
+	case !l.streams():
+		return l.catchUp(true)
+	case l.full():
+		return nil
+	case j.op == opSync && j.moves == 0:
+		return s.move(l, j, j.keys)
+	}
+	s.busy, s.failures, s.avoided = true, 0, nil
+	return (*jobStep)(q.pop())
+}
+
+// prepared ends an election.
+func (s *slot) prepared(err error) {
+	s.mu.Lock()
+	var x turn
+	switch s.preparing = false; {
+	case err == errRetry:
+		x = s.pause(&s.preparing)
+	case err != nil:
+		x = s.failAll(err)
+	}
+	if x != nil {
+		s.mu.Unlock()
+		x.begin()
+		s.mu.Lock()
+	}
+	s.drive()
+}
+
+// pause sets a flag for a random time, which grows with each failure in a row.
+func (s *slot) pause(flag *bool) turn {
+	*flag = true
+	s.failures++
+	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick/2)
+	return turnFunc(func() {
+		d := most/4 + time.Duration(s.l.o.Random()%uint64(most))
+		s.l.o.Tasks.After(d, func() { s.change(func() { *flag = false }) })
+	})
+}
+
+// failAll ends all waiting jobs.
+func (s *slot) failAll(err error) turn {
+	own, sent := s.own.take(anyJob), s.sent.take(anyJob)
+	return turnFunc(func() {
+		own.end(err)
+		sent.end(err)
+	})
+}
+
+func ending(jobs queue, err error) turn { return turnFunc(func() { jobs.end(err) }) }
+
+// watch ends the jobs that have waited for too long. Those behind a long script may wait as long as it takes.
+func (s *slot) watch() {
+	now, closed := s.l.ticks.Load(), s.l.closed()
+	late := func(j *Job) bool { return closed || now-j.since > patience }
+	var own, sent, pending queue
+	var then turn
+	s.mu.Lock()
+	s.forget(now)
+	if s.busy || s.forwarding && s.failures == 0 {
+		for _, q := range []queue{s.own, s.sent} {
+			for j := q.head; j != nil; j = j.next {
+				j.since++
+			}
+		}
+	}
+	own, sent = s.own.take(late), s.sent.take(late)
+	if l := s.lead; l != nil {
+		pending = l.giveUp(late)
+		if l.ended = l.ended || closed || l.pending.head != nil && !l.reaches(); !l.ended {
+			then = l.catchUp(!l.streams())
+		}
+	}
+	s.drive()
+	own.end(errLate)
+	sent.end(errLate)
+	endInDoubt(pending)
+	if then != nil {
+		then.begin()
+	}
+}
+
+// restart makes the slot begin anew with a state. The caller must have the turn.
+func (s *slot) restart(state slotlog.State) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lead != nil {
+		s.lead.ended = true
+	}
+	s.state, s.asked, s.highest, s.copy, s.via, s.behind = state, 0, 0, 0, ring.ID{}, false
+	s.forget(-1)
+}

@@ -1,0 +1,328 @@
+package exact
+
+import (
+	"context"
+	"encoding/binary"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
+)
+
+// A node asks the other members for their states of the slots that it shares with them: when something has changed,
+// until all is well, and now and then. Slots in use need no survey, because each write shows who is behind.
+//
+// A message of kindSurvey has the asker's level, its decision, the digest of its states, and its life. The answer has the
+// level, and one of the three verdicts below. A list has the slot and the state of each slot that was used or is lost.
+
+const (
+	otherRing = iota // the member uses another decision, or is not ready
+	sameStates
+	listedStates
+	verdicts
+)
+
+const (
+	surveyTicks   = 50 // between two surveys if all is well
+	surveyWorkers = 16 // slots that are brought up to date at the same time
+)
+
+// slotState is the state of a slot.
+type slotState struct {
+	slot uint16
+	slotlog.State
+}
+
+// states returns this node's states of the slots that were used or are lost, ascending.
+func (l *Log) states() (all []slotState) {
+	for n := range uint16(engine.Slots) {
+		state := slotlog.State{Lost: l.lost[n].Load()}
+		if s := l.slots[n].Load(); s != nil {
+			s.mu.Lock()
+			state = s.stateNow()
+			s.mu.Unlock()
+		}
+		if state != (slotlog.State{}) {
+			all = append(all, slotState{n, state})
+		}
+	}
+	return all
+}
+
+// shared returns the states of the slots that this node and another member own, and their digest.
+func (l *Log) shared(v *View, all []slotState, with ring.ID) (some []slotState, digest uint64) {
+	var b []byte
+	for _, x := range all {
+		if o := l.owners(v, x.slot); o.Has(v.Self) && o.Has(with) {
+			some = append(some, x)
+			x.Promised = min(x.Promised, 1) // it matters only whether there is one
+			b = x.append(b)
+		}
+	}
+	return some, engine.Hash(b)
+}
+
+func (x *slotState) append(b []byte) []byte {
+	return x.State.Append(binary.AppendUvarint(b, uint64(x.slot)))
+}
+
+// current returns the view if this node's states belong to it, and it will never use an older decision. Otherwise it
+// returns nil.
+func (l *Log) current() *View {
+	if v := l.view.Load(); v != nil && l.ready.Load() && l.saved.Load().decision == v.Decision {
+		return v
+	}
+	return nil
+}
+
+// answerSurvey answers a message of kindSurvey.
+func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
+	theirs, decision, digest, life := level(r.Below(int(levels))), r.Number(), r.Fixed(), r.Fixed()
+	if err := r.End(); err != nil {
+		return nil, err
+	}
+	l.mu.Lock()
+	l.lives[from] = life
+	l.mu.Unlock()
+	l.heard(from, theirs)
+	b, v := []byte{kindSurvey, version, byte(l.saved.Load().level)}, l.current()
+	if v == nil || v.Decision != decision {
+		return append(b, otherRing), nil
+	}
+	states, own := l.shared(v, l.states(), from)
+	if own == digest {
+		return append(b, sameStates), nil
+	}
+	b = append(b, listedStates)
+	for i := range states {
+		b = states[i].append(b)
+	}
+	return b, nil
+}
+
+// report is a member's answer to a survey.
+type report struct {
+	id     ring.ID
+	ok     bool
+	states []slotState // those that were not taken yet
+}
+
+// take returns the member's state of a slot. The slots must be asked for in ascending order.
+func (r *report) take(slot uint16) slotlog.State {
+	for len(r.states) > 0 && r.states[0].slot < slot {
+		r.states = r.states[1:]
+	}
+	if len(r.states) > 0 && r.states[0].slot == slot {
+		return r.states[0].State
+	}
+	return slotlog.State{}
+}
+
+// askSurvey asks a member for its states.
+func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)) {
+	states, digest := l.shared(v, own, id)
+	b := binary.AppendUvarint([]byte{kindSurvey, version, byte(l.saved.Load().level)}, v.Decision)
+	b = appendFixed(b, digest, l.life.Load())
+	l.o.Transport.Start(id, 0, b, func(b []byte, err error) {
+		if err != nil && strings.Contains(err.Error(), "malformed message") { // what older versions say
+			l.heard(id, absent)
+			done(&report{id: id, ok: !l.On()})
+			return
+		}
+		r, err := open(kindSurvey, b, err)
+		theirs, verdict := level(r.Below(int(levels))), r.Below(verdicts)
+		if verdict == listedStates {
+			states = nil
+		}
+		for r.More() {
+			states = append(states, slotState{uint16(r.Below(engine.Slots)), r.State()})
+		}
+		ok := err == nil && r.End() == nil
+		if ok {
+			l.heard(id, theirs)
+		}
+		done(&report{id, ok && verdict != otherRing, states})
+	})
+}
+
+// surveyLoop runs the surveys. The pause after one that leaves something to do grows, up to ten ticks.
+func (l *Log) surveyLoop() {
+	x := surveyor{l: l}
+	for pause := time.Duration(0); !l.closed(); {
+		pause = min(max(2*pause, l.tick/8), 10*l.tick)
+		wait := pause
+		if v := l.current(); v != nil && x.survey(v) {
+			pause, wait = 0, surveyTicks*l.tick
+		}
+		if l.surveyNow.Wait(l.ctx, wait) {
+			pause = 0
+		}
+	}
+}
+
+// surveyor is the state of the surveys.
+type surveyor struct {
+	l        *Log
+	decision uint64
+	arrived  [engine.Slots]bool // by that decision
+}
+
+// need is a slot that must be brought up to date.
+type need struct {
+	slot  uint16
+	renew bool
+}
+
+// survey asks all members, and does what their states call for. It returns false if another survey is needed soon.
+func (x *surveyor) survey(v *View) (well bool) {
+	l := x.l
+	if x.decision != v.Decision {
+		x.decision, x.arrived = v.Decision, [engine.Slots]bool{}
+	}
+	own := l.states()
+	reports, answered := x.ask(v, own)
+	if now := l.current(); now == nil || now.Decision != v.Decision || now.Cluster != v.Cluster {
+		return false
+	}
+	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...))
+	l.caughtUp.Store(!todo.behind && answered)
+	l.o.Store.Status().SetUnsure(l.Lost())
+	if v.Moving && !todo.awaited && l.arrived.Swap(v.Decision) != v.Decision {
+		l.o.Progress()
+	}
+	x.level(todo.needs)
+	x.dropAll(v, todo.foreign)
+	return answered && !todo.awaited && !todo.behind && len(todo.needs) == 0
+}
+
+// todo is the outcome of a survey.
+type todo struct {
+	needs   []need
+	foreign []uint16 // slots that this node has a state of, and does not own
+	behind  bool     // this node lacks writes, or may have lost some
+	awaited bool     // the change of the ring must wait for a slot that this node gains
+}
+
+// judge goes through all slots. The first report is this node's. Most slots have the owners and the states of the one
+// before, so it keeps what follows from those.
+func (x *surveyor) judge(v *View, reports []*report) (t todo) {
+	var owners slotlog.Owners
+	var owning []*report
+	var voters slotlog.Voters
+	var f slotlog.Finding
+	var owns, gains bool
+	for n := range uint16(engine.Slots) {
+		next := x.l.owners(v, n)
+		changed := n == 0 || !sameList(next.First, owners.First) || !sameList(next.Second, owners.Second)
+		if changed {
+			owners, owns, gains = next, next.Has(v.Self), !slices.Contains(next.First, v.Self)
+			owning = slices.DeleteFunc(slices.Clone(reports), func(r *report) bool { return r.id != v.Self && !next.Has(r.id) })
+			voters = make(slotlog.Voters, len(owning))
+		}
+		for i, r := range owning {
+			if state := r.take(n); changed || state != voters[i].State {
+				voters[i], changed = slotlog.Voter{ID: r.id, State: state}, true
+			}
+		}
+		if changed && owns {
+			f = voters.Survey(&owners, v.Decision)
+		}
+		switch state := voters[0].State; {
+		case owns:
+			x.judgeSlot(v, n, state, f, gains, &t)
+		case state != (slotlog.State{}) && v.Settled:
+			t.foreign = append(t.foreign, n)
+		}
+	}
+	return t
+}
+
+// sameList reports whether two lists are the same in memory.
+func sameList(a, b []ring.ID) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+
+// judgeSlot notes what a finding calls for. gains says that this node owns the slot only in the second ring.
+func (x *surveyor) judgeSlot(v *View, n uint16, state slotlog.State, f slotlog.Finding, gains bool, t *todo) {
+	l := x.l
+	if f.Unused && state.Lost {
+		l.lost[n].Store(false)
+	}
+	x.arrived[n] = x.arrived[n] || f.Arrived
+	awaited, renew := gains && !x.arrived[n], f.Renew && state.Lost
+	inUse := (f.Lead || f.Behind) && l.hasChanged(n, state) // its leader will notice
+	behind := f.Behind && !inUse && !gains
+	t.awaited, t.behind = t.awaited || awaited, t.behind || behind || state.Lost && !f.Unused
+	if f.Lead && (awaited || renew || !inUse && (behind || l.first(v, n, nil) == v.Self)) {
+		t.needs = append(t.needs, need{n, renew})
+	}
+}
+
+// hasChanged reports whether a slot has been written since it had a state.
+func (l *Log) hasChanged(n uint16, since slotlog.State) bool {
+	s := l.slot(n)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state.Version != since.Version
+}
+
+// ask returns the reports of the members that can be reached, and whether all of them have given one.
+func (x *surveyor) ask(v *View, own []slotState) (reports []*report, all bool) {
+	calls := task.NewCalls[*report](x.l.o.Tasks)
+	for _, id := range v.Members {
+		if id != v.Self && x.l.up(v, id) {
+			calls.Start(func(done func(*report)) { x.l.askSurvey(v, own, id, done) })
+		}
+	}
+	for all = true; calls.Open() > 0; {
+		if r := calls.Next(); r != nil && r.ok {
+			reports = append(reports, r)
+		} else if all = false; r == nil { // the tasks were stopped
+			break
+		}
+	}
+	return reports, all
+}
+
+// level has the leaders of some slots bring their owners up to date.
+func (x *surveyor) level(needs []need) {
+	l := x.l
+	_ = task.Each(l.ctx, l.o.Tasks, surveyWorkers, needs, func(_ context.Context, n need) error {
+		var renew uint64
+		if n.renew {
+			renew = 1
+		}
+		err := awaitErr(l.o.Tasks, func(done func(error)) {
+			l.start(n.slot, l.newJob(opLevel, nil, renew, func(_ *Job, err error) { done(err) }))
+		})
+		if err == ErrNoMajority { // other slots may have other owners
+			return nil
+		}
+		return err
+	})
+}
+
+// dropAll drops the logs of slots that this node does not own any more.
+func (x *surveyor) dropAll(v *View, slots []uint16) {
+	l, t := x.l, x.l.o.Tasks
+	for _, n := range slots {
+		if l.lost[n].Store(false); !l.logged.Used(n) || l.closed() {
+			continue
+		}
+		s := l.slot(n)
+		s.takeTurn(t)
+		s.mu.Lock()
+		newer := s.state.Promised.Decision() > v.Decision || l.view.Load().Decision != v.Decision
+		s.mu.Unlock()
+		var err error
+		if !newer {
+			err = s.drop(t, false)
+		}
+		if s.endTurn(); err != nil {
+			l.o.Log.Warn("cannot drop the log of a slot that this node does not own; will retry", "slot", n, "err", err)
+			return
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package exact
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
+)
+
+const (
+	sweepPage    = 256 // entries that are listed at once, and removed by one write
+	garbageNotes = 4   // removed collections of which one write frees pages
+	sweepWorkers = 8
+	sweepRetry   = 1000 // ms
+)
+
+// sweepLoop has the primary of each slot remove what is due: expired keys, old claims, and the pages of removed
+// collections. It finds them in its own copy, and removes them by jobs. It works for at most half of the time.
+func (l *Log) sweepLoop() {
+	t := l.o.Tasks
+	for pause := l.tick; task.Pause(l.ctx, t, pause) == nil; {
+		v, now, began := l.current(), l.now(), t.Now()
+		if v == nil || !l.On() {
+			continue
+		}
+		var due []uint16
+		for n := range uint16(engine.Slots) {
+			if l.logged.IsDue(n, now) && l.first(v, n, nil) == v.Self && l.logged.TakeDue(n, now) {
+				due = append(due, n)
+			}
+		}
+		_ = task.Each(l.ctx, t, sweepWorkers, due, func(_ context.Context, n uint16) error {
+			if l.slot(n).sweep(t) != nil {
+				l.logged.DueBy(n, l.now()+sweepRetry)
+			}
+			return nil
+		})
+		pause = max(l.tick, t.Now()-began)
+	}
+}
+
+// pages calls f with the entries of a space, a page at a time.
+func (s *slot) pages(t task.Tasks, space uint8, f func([]replica.Item) error) error {
+	for r := (replica.Range{Space: space, Last: math.MaxUint64}); ; {
+		page, err := s.list(t, r, sweepPage, false)
+		if err == nil && len(page.Items) > 0 {
+			err = f(page.Items)
+		}
+		if err != nil || page.Last == r.Last {
+			return err
+		}
+		if r.From = page.Last + 1; s.l.closed() {
+			return errDeposed
+		}
+	}
+}
+
+// do runs a job on some keys, if there are any, and waits for it.
+func (s *slot) do(t task.Tasks, o op, keys []engine.Key) (uint64, error) {
+	if len(keys) == 0 {
+		return 0, nil
+	}
+	return await(t, func(done func(uint64, error)) {
+		s.l.start(s.n, s.l.newJob(o, keys, 0, func(j *Job, err error) { done(j.number, err) }))
+	})
+}
+
+// sweep removes what is due in a slot.
+func (s *slot) sweep(t task.Tasks) error {
+	for _, space := range replica.Swept(s.n) {
+		if err := s.pages(t, space, func(items []replica.Item) error { return s.sweepPage(t, items) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *slot) sweepPage(t task.Tasks, items []replica.Item) error {
+	var keys [ops][]engine.Key
+	logged, now := s.l.logged, s.l.now()
+	for i := range items {
+		x := &items[i]
+		switch k, isKey := x.Shown(); {
+		case x.Due > now:
+			logged.DueBy(s.n, x.Due)
+			continue
+		case isKey && logged.Sweeps():
+			keys[opExpire] = append(keys[opExpire], k)
+		case x.Moving: // a leader has left it unfinished
+			k.Space = 0
+			keys[opLook] = append(keys[opLook], k)
+		case !isKey:
+			keys[opRemove] = append(keys[opRemove], k)
+		}
+		logged.DueBy(s.n, now+sweepRetry) // the leader's clock may be behind
+	}
+	for o, all := range keys {
+		most := sweepPage
+		if len(all) > 0 && items[0].Due == 0 {
+			most = garbageNotes
+		}
+		for some := range slices.Chunk(all, most) {
+			if err := s.doWhileDue(t, op(o), some, most == garbageNotes); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// garbageWrites is the number of writes by which a sweep frees the pages of some collections before it looks again.
+const garbageWrites = 64
+
+// doWhileDue runs a job. One that frees pages is repeated as long as it finds some.
+func (s *slot) doWhileDue(t task.Tasks, o op, keys []engine.Key, repeat bool) error {
+	for range garbageWrites {
+		if wrote, err := s.do(t, o, keys); err != nil || !repeat || wrote == 0 {
+			return err
+		}
+	}
+	return nil
+}
+
+// Clear deletes the logged keys of a slot in a database, a page at a time, and returns their number. Keys that are
+// written meanwhile may stay. It waits, so it needs a goroutine of its own.
+func (l *Log) Clear(slot uint16, database uint8) (n int64, err error) {
+	if !l.On() || !l.logged.Used(slot) && l.caughtUp.Load() {
+		return 0, nil
+	}
+	s, t := l.slot(slot), l.o.Tasks
+	if _, err := await(t, func(done func(int, error)) { l.Level(slot, done) }); err != nil { // so this node knows the keys
+		return 0, err
+	}
+	err = s.pages(t, replica.SpaceOf(database), func(items []replica.Item) error {
+		keys := make([]engine.Key, len(items))
+		for i := range items {
+			keys[i], _ = items[i].Shown()
+		}
+		deleted, err := s.do(t, opDelete, keys)
+		n += int64(deleted)
+		return err
+	})
+	return n, err
+}
+
+// drop removes this node's copy of a slot's log. If keep is set, it keeps the data as the first version of a new log.
+// The caller must have the turn.
+func (s *slot) drop(t task.Tasks, keep bool) error {
+	s.mu.Lock()
+	from := s.state
+	s.mu.Unlock()
+	apply := func(changes []byte, to slotlog.State) error {
+		_, err := await(t, func(done func(replica.Applied, error)) { s.l.logged.Apply(s.n, changes, from, to, applied(done)) })
+		if err == nil {
+			from = to
+			s.restart(to)
+		}
+		return err
+	}
+	spaces, last := replica.Spaces(s.n), slotlog.State{}
+	if keep {
+		spaces, last = []uint8{replica.HistorySpace}, slotlog.State{Version: slotlog.Version{Term: 1, N: 1}, Promised: 1}
+	}
+	for _, space := range spaces {
+		err := s.pages(t, space, func(items []replica.Item) error {
+			var changes []byte
+			for i := range items {
+				changes = slotlog.AppendRemoval(changes, space, items[i].Key.Name)
+			}
+			partly := from
+			partly.Incomplete = partly.Incomplete || !keep
+			return apply(changes, partly)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	from.Incomplete = !last.Incomplete // so that the promise is written, too
+	return apply(nil, last)
+}

@@ -1,0 +1,230 @@
+package exact
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
+)
+
+// The logs are off until all members have them, because older versions do not know that a key can be logged. Once they
+// are on, the data directories have a format that those versions refuse. So a cluster that was upgraded switches them
+// on only when a command needs them, and can be downgraded until then. A new one also does so for commands on strings.
+
+// level says how far a member is with that.
+type level uint8
+
+const (
+	unknown level = iota
+	absent        // its version has no logs
+	held          // its directory is from such a version
+	willing
+	on
+	levels
+)
+
+var levelNames = [levels]string{held: "held", willing: "willing", on: "on"}
+
+// saved is what the Keeper has, as one line: its fields, separated by spaces.
+type saved struct {
+	level    level
+	used     bool   // the logs have been on in this directory
+	member   string // the cluster and this node in it; "": none yet
+	decision uint64 // this node promises nothing by older ones
+}
+
+func memberOf(v *View) string { return v.Cluster.String() + "/" + v.Self.String() }
+
+func (s *saved) encode() []byte {
+	return fmt.Appendf(nil, "%s %t %s %d\n", levelNames[s.level], s.used, s.member, s.decision)
+}
+
+func decodeSaved(b []byte) (s saved, err error) {
+	var name string
+	_, err = fmt.Sscanf(strings.TrimSpace(string(b)), "%s %t %s %d", &name, &s.used, &s.member, &s.decision)
+	i := slices.Index(levelNames[:], name)
+	if err != nil || i < int(held) {
+		return saved{}, fmt.Errorf("%.100q is no state of the logs", b)
+	}
+	s.level = level(i)
+	return s, nil
+}
+
+// Used reports whether the content of a Keeper says that its directory may have logs.
+func Used(kept []byte) (bool, error) {
+	if kept == nil {
+		return false, nil
+	}
+	s, err := decodeSaved(kept)
+	return s.used, err
+}
+
+// load reads the Keeper.
+func (l *Log) load() {
+	s := saved{level: willing}
+	if l.o.Upgraded {
+		s.level = held
+	}
+	if l.o.Keeper != nil {
+		b, err := l.o.Keeper.Load()
+		if err == nil && b != nil {
+			var kept saved
+			if kept, err = decodeSaved(b); err == nil {
+				s = kept
+			}
+		}
+		if err != nil {
+			l.o.Log.Error("cannot read the state of the logs", "err", err)
+			l.o.Lost = true
+		}
+	}
+	l.saved.Store(&s)
+}
+
+// On reports whether the logs are in use.
+func (l *Log) On() bool { return l.saved.Load().level == on }
+
+// TakesStrings reports whether commands on strings that look before they write must use the logs.
+func (l *Log) TakesStrings() bool { return l.On() || l.agreed.Load() }
+
+// Excludes reports whether a member must get nothing from this node, because it does not know the logs that are in use.
+func (l *Log) Excludes(id ring.ID) bool {
+	old := l.old.Load()
+	return old != nil && slices.Contains(*old, id) && l.On()
+}
+
+// usable reports whether this node can take part in the logs. If they are off, it has them switched on.
+func (l *Log) usable() bool {
+	if l.On() {
+		return l.ready.Load() && !l.closed() && l.now() != 0
+	}
+	l.wanted.Store(true)
+	l.tickNow.Set()
+	return false
+}
+
+// maySwitchOn returns an error unless the logs are on, or all members have them.
+func (l *Log) maySwitchOn(v *View) error {
+	if l.On() {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var err error
+	for _, id := range v.Members {
+		switch level := l.levels[id]; {
+		case id == v.Self || level > absent:
+		case level == absent:
+			return &Error{fmt.Sprintf("ERR this command works when all members are upgraded; %s runs an older version", id)}
+		case !l.up(v, id):
+			err = &Error{fmt.Sprintf("CLUSTERDOWN member %s must answer once before the first command of this kind, "+
+				"because it may run an older version; nothing was applied", id)}
+		case err == nil:
+			err = errRetry
+		}
+	}
+	return err
+}
+
+// heard notes the level of a member.
+func (l *Log) heard(id ring.ID, level level) {
+	l.mu.Lock()
+	before := l.levels[id]
+	l.levels[id] = level
+	l.mu.Unlock()
+	if level == on {
+		l.usable()
+	}
+	if level == before {
+		return
+	}
+	if l.agree(); l.Excludes(id) {
+		l.o.Log.Error("a member runs a version that cannot serve this cluster's data, and gets none: upgrade it", "id", id.String())
+	}
+}
+
+// agree sums up the levels of the members.
+func (l *Log) agree() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	v := l.view.Load()
+	if v == nil {
+		return
+	}
+	agreed, old := l.saved.Load().level >= willing, []ring.ID(nil)
+	for _, id := range v.Members {
+		agreed = agreed && (id == v.Self || l.levels[id] >= willing)
+		if l.levels[id] == absent {
+			old = append(old, id)
+		}
+	}
+	l.agreed.Store(agreed)
+	l.old.Store(&old)
+}
+
+// prepare loads the states of the slots when the store can be used, and saves what has changed. Only the ticks call it.
+func (l *Log) prepare() {
+	v := l.view.Load()
+	if v == nil || v.Cluster.IsZero() || l.o.Store.Sealed() {
+		return
+	}
+	was := l.saved.Load()
+	s, loads := *was, !l.ready.Load()
+	if loads {
+		if err := l.loadStates(v, s.member != "" && s.member != memberOf(v)); err != nil {
+			l.o.Log.Error("cannot load the logs of the slots", "err", err)
+			return
+		}
+	}
+	if s.member != memberOf(v) {
+		if s.member != "" && s.level == on && !v.Alone {
+			s.level = willing
+			l.wanted.Store(false)
+		}
+		s.member, s.decision = memberOf(v), 0
+	}
+	if s.decision = max(s.decision, v.Decision); l.wanted.Load() {
+		s.level, s.used = on, true
+	}
+	if s != *was {
+		if l.o.Keeper != nil && l.o.Keeper.Save(s.encode()) != nil {
+			return // the next tick tries again; the directory's failure is logged elsewhere
+		}
+		if l.saved.Store(&s); s.level == on && was.level != on {
+			l.o.Log.Info("the logs of the slots are in use: version 0.1.0 can no longer be a member")
+			l.o.Store.Status().SetUnsure(l.Lost())
+		}
+	}
+	if loads && memberOf(l.view.Load()) == s.member {
+		l.ready.Store(true)
+	}
+	if loads || s != *was {
+		l.surveyNow.Set()
+	}
+}
+
+// loadStates loads the states of the slots. If they are from another cluster, whose terms mean nothing here, a node that
+// has founded this one keeps the entries, and any other node drops them.
+func (l *Log) loadStates(v *View, foreign bool) error {
+	t := l.o.Tasks
+	for n := range uint16(len(l.slots)) {
+		if !l.logged.Used(n) {
+			continue
+		}
+		s := l.slot(n)
+		s.takeTurn(t)
+		state, err := await(t, func(done func(slotlog.State, error)) { l.logged.State(n, done) })
+		if err == nil {
+			s.restart(state)
+		}
+		if err == nil && foreign && state.Promised != 0 {
+			err = s.drop(t, v.Alone)
+		}
+		if s.endTurn(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

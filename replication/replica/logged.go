@@ -1,0 +1,229 @@
+package replica
+
+import (
+	"encoding/binary"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/slotlog"
+)
+
+// The entries of a slot's log are those of a node that stands alone, all in the slot, and those of these spaces.
+// Space 0 stays with the plain records, so repair does not see the log, and the log does not disturb repair.
+const (
+	stateSpace   = 33 // this node's version and promise, which are not part of the log
+	loggedSpace  = 34 // the logged keys of database 0
+	claimSpace   = 35 // slotlog.Claim; the meta has the time of its writing in Unix ms, and 1 if it is moving
+	HistorySpace = 36 // slotlog.History
+)
+
+// The state of a slot is the metas of two entries without values: term and number of the version; the promise, and 1
+// if the slot is incomplete.
+var (
+	versionName = []byte("v")
+	promiseName = []byte("p")
+	versionHash = engine.Hash(versionName)
+	promiseHash = engine.Hash(promiseName)
+)
+
+func versionKey(slot uint16) engine.Key {
+	return engine.Key{Slot: slot, Space: stateSpace, Hash: versionHash, Name: versionName}
+}
+
+func promiseKey(slot uint16) engine.Key {
+	return engine.Key{Slot: slot, Space: stateSpace, Hash: promiseHash, Name: promiseName}
+}
+
+func historyKey(slot uint16) engine.Key {
+	return engine.Key{Slot: slot, Space: HistorySpace, Hash: versionHash, Name: versionName}
+}
+
+// pair returns the change that stores two numbers as a meta.
+func pair(a, b uint64) engine.Change { return noteOf(a, b) }
+
+// Spaces returns the spaces in which the log of a slot has entries.
+func Spaces(slot uint16) []uint8 {
+	spaces := []uint8{loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace}
+	if slot > 0 && slot%slotFactor == 0 {
+		spaces = append(spaces, uint8(slot/slotFactor))
+	}
+	return spaces
+}
+
+// Swept returns those of the spaces whose entries can become due.
+func Swept(slot uint16) []uint8 {
+	return slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return s == HistorySpace || s == pageSpace || s == noteSpace })
+}
+
+// Logged is the part of a replicated store that the logs of the slots write: the keys of databases 1 to 15, and those
+// keys of database 0 that an exact command has named. They are stored and counted as on a node that stands alone.
+//
+// At most one call that writes may be running for a slot. Methods that take a function call it once at their end,
+// before they return or later from any goroutine.
+type Logged struct {
+	plain *Store
+	store *Store // for the values. It has no goroutine, because only the log may change them
+	life  int64  // of a claim, in ms
+
+	used    [engine.Slots]atomic.Bool  // the slot has had a log since the start
+	due     [engine.Slots]atomic.Int64 // see TakeDue
+	claims  atomic.Int64
+	garbage atomic.Int64 // removed collections that still have pages
+	pool    sync.Pool    // of *applier
+}
+
+// OpenLogged adds the logged part to a replicated store that nobody uses yet. A claim is removed after life.
+func (s *Store) OpenLogged(life time.Duration) *Logged {
+	x := &Store{eng: s.eng, cache: s.cache, clock: s.clock, time: s.time, log: s.log, random: s.random, opened: s.opened}
+	l := &Logged{plain: s, store: x, life: life.Milliseconds()}
+	x.order.Store(uint64(inLog))
+	x.actor.Store(slotlog.Shown)
+	x.policy.Store(s.policy.Load())
+	first := s.random() >> 2 // so that the versions of missing keys differ between nodes
+	for i := range x.slots {
+		x.slots[i].due.Store(never)
+		x.slots[i].changed.Store(first)
+	}
+	for slot := range uint16(engine.Slots) {
+		if l.due[slot].Store(never); s.eng.Len(slot, stateSpace) > 0 {
+			l.used[slot].Store(true)
+			l.due[slot].Store(0)
+			l.claims.Add(s.eng.Len(slot, claimSpace))
+			l.garbage.Add(s.eng.Len(slot, garbageSpace))
+		}
+	}
+	x.loadAll()
+	s.logged = l
+	return l
+}
+
+// IsLogged reports whether a key has a value in this node's log. The engine must keep the use of keys.
+func (s *Store) IsLogged(k engine.Key) bool {
+	if s.logged == nil {
+		return false
+	}
+	_, ok := s.logged.store.UseOf(k)
+	return ok
+}
+
+// Holders returns the stores that may have a key of a database, for transactions that only read this node's copy. The
+// first one that has a value counts.
+func (s *Store) Holders(database uint8) []*Store {
+	switch {
+	case s.logged == nil:
+		return []*Store{s}
+	case database == 0:
+		return []*Store{s.logged.store, s}
+	}
+	return []*Store{s.logged.store}
+}
+
+// Logged returns the logged part of a store, or nil.
+func (s *Store) Logged() *Logged { return s.logged }
+
+// Claims returns the number of claims.
+func (l *Logged) Claims() int64 { return max(l.claims.Load(), 0) }
+
+// Used reports whether a slot has had a log since the start.
+func (l *Logged) Used(slot uint16) bool { return l.used[slot].Load() }
+
+// Size returns the number of entries of a slot's log.
+func (l *Logged) Size(slot uint16) (n int64) {
+	for _, space := range Spaces(slot) {
+		n += l.store.eng.Len(slot, space)
+	}
+	return n
+}
+
+// TakeDue reports whether a slot may have entries that are due at now: see Item. If so, it reports that no more until
+// the next call of DueBy.
+func (l *Logged) TakeDue(slot uint16, now int64) bool {
+	return l.IsDue(slot, now) && l.due[slot].Swap(never) <= now
+}
+
+// IsDue is TakeDue without an effect.
+func (l *Logged) IsDue(slot uint16, now int64) bool { return l.due[slot].Load() <= now }
+
+// DueBy notes that a slot has an entry that is due at a time.
+func (l *Logged) DueBy(slot uint16, at int64) {
+	due := &l.due[slot]
+	for d := due.Load(); d > at && !due.CompareAndSwap(d, at); d = due.Load() {
+	}
+}
+
+// Sweeps reports whether expired keys may be removed in the background.
+func (l *Logged) Sweeps() bool { return l.plain.sweeps() }
+
+// dueOf returns when the leader must remove an entry, or never.
+func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
+	switch {
+	case space == garbageSpace:
+		return 0
+	case space == claimSpace:
+		return int64(binary.LittleEndian.Uint64(m[:])) + l.life
+	case space == loggedSpace || space < Databases:
+		return l.store.dueAt(shownOf(m))
+	}
+	return never
+}
+
+// changed must be called for each change of an entry of the log.
+func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
+	if c.Action == engine.Put {
+		l.DueBy(k.Slot, l.dueOf(k.Space, c.Meta))
+	}
+	switch n := one(c.Action == engine.Put) - one(old.Found); k.Space {
+	case claimSpace:
+		l.claims.Add(n)
+	case garbageSpace:
+		l.garbage.Add(n)
+	}
+}
+
+// holds reports whether a plain key is logged here. ok has the meaning that it has in engine.Txn.More.
+func (l *Logged) holds(e *engine.Txn, k engine.Key) (yes, ok bool) {
+	if !l.used[k.Slot].Load() {
+		return false, true
+	}
+	for _, k.Space = range [...]uint8{loggedSpace, claimSpace} {
+		if x, ok := e.Peek(k); !ok || x.Found {
+			return ok, ok
+		}
+	}
+	return false, true
+}
+
+// rawStep is an engine.Step of two functions.
+type rawStep struct {
+	decide func(*engine.Txn)
+	done   func(engine.Position, error)
+}
+
+func (s *rawStep) Decide(t *engine.Txn) { s.decide(t) }
+func (s *rawStep) Done(t *engine.Txn)   { s.done(t.Pos, t.Err) }
+
+// run runs a transaction of the engine.
+func (l *Logged) run(mode engine.Mode, keys []engine.Key, decide func(*engine.Txn), done func(engine.Position, error)) {
+	t := &engine.Txn{Keys: keys, Mode: mode, Step: &rawStep{decide, done}}
+	if l.store.eng.Try(t) {
+		t.Step.Done(t)
+	} else {
+		l.store.eng.Start(t)
+	}
+}
+
+// State reads the state of a slot's log.
+func (l *Logged) State(slot uint16, done func(slotlog.State, error)) {
+	var s slotlog.State
+	l.run(Read, []engine.Key{versionKey(slot), promiseKey(slot)}, func(e *engine.Txn) {
+		term, n := parseNote(e.Old[0].Meta)
+		promised, incomplete := parseNote(e.Old[1].Meta)
+		s = slotlog.State{
+			Version:  slotlog.Version{Term: slotlog.Term(term), N: n},
+			Promised: slotlog.Term(max(promised, term)), Incomplete: incomplete != 0,
+		}
+	}, func(_ engine.Position, err error) { done(s, err) })
+}

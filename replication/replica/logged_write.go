@@ -1,0 +1,378 @@
+package replica
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/slotlog"
+)
+
+// Journal is a transaction that the leader of a slot runs as the next write of the log. It is stored here at once.
+type Journal struct {
+	Version slotlog.Version // that the slot has after the write
+	Most    int             // bytes of Changes; 0: nobody needs them
+	Patient bool            // plain values that have arrived for logged keys may wait
+
+	// The results. Unless Wrote is set, nothing has changed.
+	Wrote    bool
+	Changes  []byte       // for the followers
+	Unlogged []engine.Key // these keys must be moved to the log before the transaction can run
+	TooLarge bool
+
+	l       *Logged
+	blind   bool            // the step needs no values
+	settles []slotlog.Claim // of the keys, if the transaction settles claims
+	rests   []rest
+}
+
+// Binding is what Bind changes in a transaction.
+type Binding struct {
+	mode engine.Mode
+	keys int
+	step Step
+}
+
+// Binding returns what Bind and Unbind need. It must be called before the transaction has run.
+func (t *Txn) Binding(step Step) Binding { return Binding{t.eng.Mode, len(t.eng.Keys), step} }
+
+// Bind prepares a transaction of the replicated store for a run by Run, also for another one.
+func (l *Logged) Bind(t *Txn, b Binding, j *Journal) {
+	t.rebind(l.store, b)
+	if t.journal, j.l, j.blind = j, l, b.mode == MetaOnly; j.blind {
+		t.eng.Mode = Write // edits need the old values
+	}
+}
+
+// Unbind reverts Bind and what the run has noted, so that a coordinator can run the transaction, or finish it.
+func (l *Logged) Unbind(t *Txn, b Binding) { t.rebind(l.plain, b) }
+
+func (t *Txn) rebind(s *Store, b Binding) {
+	t.eng.Keys = t.eng.Keys[:b.keys]
+	for i, k := range t.eng.Keys {
+		t.eng.Keys[i] = s.ordered().stored(t.order.shown(k))
+	}
+	clear(t.index)
+	t.store, t.order, t.journal, t.eng.Mode, t.step = s, s.ordered(), nil, b.mode, b.step
+	t.eng.Err, t.eng.Pos, t.marked = nil, 0, t.marked[:0]
+	t.changes, t.counted, t.expired, t.frees, t.left, t.rerun, t.needsLog = 0, false, false, false, false, true, false
+}
+
+// Run runs a transaction after Bind. step decides, and its Done reports the end.
+func (l *Logged) Run(t *Txn, step Step) {
+	if t.step = step; l.store.Try(t) {
+		step.Done(t)
+	} else {
+		l.store.Start(t, step)
+	}
+}
+
+// End calls the Done of the binding's step, after a run that counts.
+func (t *Txn) End(b Binding) {
+	t.journal, t.step = nil, b.step
+	t.step.Done(t)
+}
+
+// Logged reports whether the transaction runs in the log of a slot.
+func (t *Txn) Logged() bool { return t.order == inLog }
+
+// Tidy removes the values from the plain records that the write has made needless, and calls done.
+func (j *Journal) Tidy(done func()) { j.l.merge(j.rests, done) }
+
+// Tidies reports whether Tidy has anything to do.
+func (j *Journal) Tidies() bool { return j.Wrote && len(j.rests) > 0 }
+
+// begin is called at the start of Decide. It returns false if the step must not run.
+func (j *Journal) begin(t *Txn) bool {
+	j.Wrote, j.TooLarge, j.Changes, j.Unlogged, j.rests = false, false, j.Changes[:0], nil, nil
+	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {
+		if !j.admit(t, i) {
+			return false
+		}
+	}
+	return j.Unlogged == nil
+}
+
+// admit notes key i if it must be moved to the log. It returns false if Decide must be called again.
+func (j *Journal) admit(t *Txn, i int) (ok bool) {
+	k := t.eng.Keys[i]
+	if k.Space != loggedSpace {
+		return true
+	}
+	logged, ok := j.l.settled(&t.eng, k, &t.eng.Old[i], t.now, j.Patient)
+	if ok && !logged {
+		k.Space, k.Name = 0, bytes.Clone(k.Name)
+		j.Unlogged = append(j.Unlogged, k)
+	}
+	return ok
+}
+
+// trusts reports whether a claim is settled, and so young that no leader can have removed it. If a removal was undone,
+// plain writes may have succeeded meanwhile.
+func (l *Logged) trusts(claim engine.Meta, now int64) bool {
+	age := now - int64(binary.LittleEndian.Uint64(claim[:]))
+	return claim[8] == 0 && age < l.life*2/3 && age > -l.life
+}
+
+// settled reports whether the log knows the value of a key, whose entry there is value. Unless patient is set, that
+// includes plain writes that have arrived since the key was moved.
+func (l *Logged) settled(e *engine.Txn, k engine.Key, value *engine.Entry, now int64, patient bool) (yes, ok bool) {
+	claim, ok := l.peek(e, k, claimSpace)
+	if !ok || claim.Meta[8] != 0 || !value.Found && !(claim.Found && l.trusts(claim.Meta, now)) {
+		return false, ok
+	}
+	if patient || value.Found && typeOf(value.Meta) != record.String {
+		return true, true
+	}
+	w, ok := l.beside(e, k, now)
+	if !ok || w == nil {
+		return ok, ok
+	}
+	d := w.Values[0].Dot
+	if r, err := record.Decode(value.Value); err == nil && d.HLC <= r.Dot.HLC {
+		return true, true // it is a sibling
+	}
+	c, _ := slotlog.DecodeClaim(claim.Value)
+	return c.Rest.Vector.Has(d), true
+}
+
+// peek returns the entry with the name of k in another space.
+func (l *Logged) peek(e *engine.Txn, k engine.Key, space uint8) (_ engine.Entry, ok bool) {
+	if l.store.eng.Len(k.Slot, space) == 0 {
+		return engine.Entry{}, true
+	}
+	k.Space = space
+	return e.Peek(k)
+}
+
+// beside returns the plain record of a logged key if it shows a value, or else nil.
+func (l *Logged) beside(e *engine.Txn, k engine.Key, now int64) (_ *record.Versioned, ok bool) {
+	plain, ok := l.peek(e, k, 0)
+	if !ok || !plain.Found || absentAt(shownOf(plain.Meta), now) {
+		return nil, ok
+	}
+	w, err := record.DecodeVersioned(plain.Value)
+	if err != nil || len(w.Values) == 0 {
+		return nil, true
+	}
+	return &w, true
+}
+
+// end is called at the end of Decide. It adds the claims and the version. It returns false if the changes do not count.
+func (j *Journal) end(t *Txn) bool {
+	for i := range t.vals {
+		if t.eng.Keys[i].Space == loggedSpace && !j.claim(t, i) {
+			return false
+		}
+	}
+	return j.record(&t.eng)
+}
+
+// claim adds the change of key i's claim. A key that loses its value stays logged for a while: otherwise a plain write
+// could succeed before the deletion is certain.
+func (j *Journal) claim(t *Txn, i int) (ok bool) {
+	e, k, action := &t.eng, t.eng.Keys[i], t.eng.New[i].Action
+	exists := action == engine.Put || action == engine.Keep && e.Old[i].Found
+	var c slotlog.Claim
+	switch {
+	case j.settles != nil:
+		c.Rest = j.settles[i].Rest
+	case action == engine.Keep, exists && e.Old[i].Found && !j.blind:
+		return true
+	default:
+		old, ok := j.l.peek(e, k, claimSpace)
+		if c, _ = slotlog.DecodeClaim(old.Value); !ok || !j.dropSiblings(t, k, &c, exists) {
+			return false
+		}
+		// The claim stays if it still says what is needed. Without a rest, it is needless beside a value.
+		if same := bytes.Equal(c.Append(nil), old.Value); exists && (!old.Found && c.Rest.IsZero() || same && !c.Rest.IsZero()) ||
+			!exists && same && j.l.trusts(old.Meta, t.now+j.l.life/3) {
+			return true
+		}
+	}
+	k.Space = claimSpace
+	if exists && c.Rest.IsZero() {
+		return also(e, k, engine.Change{Action: engine.Delete})
+	}
+	if !c.Rest.IsZero() {
+		j.rests = append(j.rests, restOf(k, c.Rest))
+	}
+	return also(e, k, claimChange(&c, t.now))
+}
+
+// dropSiblings makes a claim remove the plain values beside a key that is overwritten or deleted. A step that has read
+// the key must keep those that may belong to a SET under way, because that will take effect after it.
+func (j *Journal) dropSiblings(t *Txn, k engine.Key, c *slotlog.Claim, exists bool) (ok bool) {
+	w, ok := j.l.beside(&t.eng, k, t.now)
+	if !ok || w == nil {
+		return ok
+	}
+	if d := w.Values[0].Dot; j.blind || !exists && (c.Rest.Vector.Has(d) || d.HLC.Milli() < t.now-j.l.life) {
+		all := record.Merge(w, &c.Rest)
+		c.Rest = all.Delete(record.Dot{Actor: slotlog.Mover, HLC: j.l.store.clock.After(all.Vector.Max(), t.now)})
+	}
+	return true
+}
+
+func claimChange(c *slotlog.Claim, now int64) engine.Change {
+	change := pair(uint64(now), uint64(one(c.Moving)))
+	change.Body = c.Append(nil)
+	return change
+}
+
+// record encodes the changes of a transaction, and adds that of the version. It returns false if they do not count.
+func (j *Journal) record(e *engine.Txn) bool {
+	changes := func(i int) bool {
+		return e.New[i].Action == engine.Put || e.New[i].Action == engine.Delete && e.Old[i].Found
+	}
+	some := false
+	for i := range e.New {
+		if !changes(i) {
+			continue
+		}
+		switch k, c := &e.Keys[i], &e.New[i]; {
+		case j.Most == 0:
+		case c.Action == engine.Delete:
+			j.Changes = slotlog.AppendRemoval(j.Changes, k.Space, k.Name)
+		default:
+			j.Changes = slotlog.AppendChange(j.Changes, k.Space, k.Name, (*[16]byte)(&c.Meta), e.Old[i].Value, c.Head, c.Body)
+		}
+		if some, j.TooLarge = true, len(j.Changes) > j.Most; j.TooLarge {
+			j.Changes = nil
+			clear(e.New)
+			return false
+		}
+	}
+	if !some {
+		return true
+	}
+	if j.Wrote = also(e, versionKey(e.Keys[0].Slot), pair(uint64(j.Version.Term), j.Version.N)); !j.Wrote {
+		return false
+	}
+	for i := range e.New {
+		if changes(i) {
+			j.l.changed(&e.Keys[i], &e.Old[i], &e.New[i])
+		}
+	}
+	return true
+}
+
+// Lead stores a new leader's promise to itself and its first write, which adds the previous term to the history.
+func (l *Logged) Lead(slot uint16, previous slotlog.Version, j *Journal, done func(slotlog.History, engine.Position, error)) {
+	var history slotlog.History
+	j.l = l
+	l.used[slot].Store(true)
+	l.run(Write, []engine.Key{historyKey(slot), promiseKey(slot)}, func(e *engine.Txn) {
+		history, _ = slotlog.DecodeHistory(e.Old[0].Value)
+		history, j.Changes = history.Add(previous), j.Changes[:0]
+		e.New[0] = engine.Change{Action: engine.Put, Body: history.Append(nil)}
+		j.record(e)
+		e.New[1].Action = engine.Delete // the version says as much
+	}, func(pos engine.Position, err error) { done(history, pos, err) })
+}
+
+// Standing is what this node has of a key of database 0.
+type Standing struct {
+	Settled bool // the key need not be moved to the log
+	Claim   slotlog.Claim
+	Plain   record.Versioned // zero if it is damaged
+}
+
+// Standings reads what this node has of some keys.
+func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, error)) {
+	all, values := make([]Standing, len(keys)), slices.Clone(keys)
+	for i := range values {
+		values[i].Space = loggedSpace
+	}
+	inLog := func(e *engine.Txn) {
+		for i := range all {
+			claim, ok := l.peek(e, keys[i], claimSpace)
+			if ok {
+				all[i].Claim, _ = slotlog.DecodeClaim(bytes.Clone(claim.Value))
+				all[i].Settled, ok = l.settled(e, keys[i], &e.Old[i], now, true)
+			}
+			if !ok {
+				return
+			}
+		}
+	}
+	l.records(Read, keys, plainStep{func(r *Records) {
+		for i := range all {
+			if w, err := r.Versioned(i); err == nil {
+				all[i].Plain = clone(*w)
+			}
+		}
+	}, func(err error) {
+		if err != nil {
+			done(nil, err)
+			return
+		}
+		l.run(Read, values, inLog, func(_ engine.Position, err error) { done(all, err) })
+	}})
+}
+
+// AppendClaim appends the change that stores a claim, for Apply.
+func AppendClaim(b []byte, k engine.Key, c *slotlog.Claim, now int64) []byte {
+	change := claimChange(c, now)
+	return slotlog.AppendChange(b, claimSpace, k.Name, (*[16]byte)(&change.Meta), nil, nil, change.Body)
+}
+
+// Settle runs the write that settles moving claims. A key without a new value is deleted if its version is replaced.
+func (l *Logged) Settle(keys []engine.Key, claims []slotlog.Claim, replaced uint64, j *Journal,
+	done func(engine.Position, error)) {
+	t, step := new(Txn), &settler{claims, replaced, done}
+	t.Reset(l.plain, Write, l.store.clock.Milli(), step)
+	for _, k := range keys {
+		t.Key(k)
+	}
+	j.settles = claims
+	l.Bind(t, t.Binding(step), j)
+	l.Run(t, step)
+}
+
+// settler is the step of Settle.
+type settler struct {
+	claims   []slotlog.Claim
+	replaced uint64
+	done     func(engine.Position, error)
+}
+
+// Decide implements Step.
+func (s *settler) Decide(t *Txn) {
+	for i := range s.claims {
+		switch v := s.claims[i].Value; {
+		case v == nil && (!t.Exists(i) || t.Version(i) != s.replaced):
+		case v == nil || v.Expired(t.now):
+			t.Delete(i)
+		default:
+			t.vals[i].floor = max(t.vals[i].floor, s.claims[i].Rest.Vector.Max())
+			t.Set(i, v.Value, v.ExpireAt)
+		}
+	}
+}
+
+// Done implements Step.
+func (s *settler) Done(t *Txn) { s.done(t.Pos(), t.Err()) }
+
+// Remove runs the write that removes entries that are due and are no keys: claims, and pages of removed collections.
+func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position, error)) {
+	j.l = l
+	l.run(MetaOnly, slices.Clone(keys), func(e *engine.Txn) {
+		now := l.store.clock.Milli()
+		j.Wrote, j.Changes = false, j.Changes[:0]
+		for i := range keys {
+			switch old := e.Old[i]; {
+			case !old.Found || l.dueOf(keys[i].Space, old.Meta) > now:
+			case keys[i].Space == garbageSpace:
+				if !freePages(e, i) {
+					return
+				}
+			case keys[i].Space == claimSpace && old.Meta[8] == 0:
+				e.New[i].Action = engine.Delete
+			}
+		}
+		j.record(e)
+	}, done)
+}
