@@ -6,10 +6,11 @@ import "fmt"
 // peer is for the ratio to it.
 var aims = map[string]map[string]aim{
 	"rldb": {
-		"10,000 idle connections, memory":             {atMost, 150},
-		"kill -9, defaults, no write to its keys":     {atMost, 1},
-		"kill -9, our settings, no write to its keys": {atMost, 1},
-		"pause, our settings, no write to its keys":   {atMost, 3},
+		"10,000 idle connections, memory":                {atMost, 150},
+		"kill -9, defaults, no write to its keys":        {atMost, 1},
+		"kill -9, SETNX, defaults, no write to its keys": {atMost, 1},
+		"kill -9, our settings, no write to its keys":    {atMost, 1},
+		"pause, our settings, no write to its keys":      {atMost, 3},
 	},
 	"redis-server": withCPUAims(map[string]aim{
 		"1,000,000 keys, SET, depth 1":  {atLeast, 0.95},
@@ -51,7 +52,7 @@ const cpuAim = ", µs"
 // withCPUAims adds the aims for the processor time of commands on strings.
 func withCPUAims(all map[string]aim) map[string]aim {
 	for keys, most := range map[int]float64{1: 0.9, 1_000_000: 0.6, 10_000_000: 0.6, 50_000_000: 0.6} {
-		for _, s := range []shape{{"SET", 16}, {"GET", 16}, {"SET", 64}, {"GET", 64}} {
+		for _, s := range []shape{{test: "SET", depth: 16}, {test: "GET", depth: 16}, {test: "SET", depth: 64}, {test: "GET", depth: 64}} {
 			all[count(keys, "key")+", "+s.String()+cpuAim] = aim{atMost, most}
 		}
 	}

@@ -28,7 +28,7 @@ func asTyped(b *bench) (all []stage) {
 			st.prepare = func(context.Context, *trial) error { return nil }
 			for _, test := range defaultTests {
 				st.measures = append(st.measures, func(ctx context.Context, t *trial) error {
-					return t.requestsOf(ctx, shape{test, depth}, defaultRequests(test, depth, b.opt.run.Seconds(), t.clients))
+					return t.requestsOf(ctx, shape{test: test, depth: depth}, defaultRequests(test, depth, b.opt.run.Seconds(), t.clients))
 				})
 			}
 			all = append(all, st)

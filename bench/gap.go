@@ -14,11 +14,15 @@ import (
 type gapCase struct {
 	pause    bool // the node is paused; otherwise it is killed
 	settings clientSettings
+	looks    bool // the clients write with SETNX, which needs a leader
 }
 
 func (c gapCase) String() string {
 	if c.pause {
 		return "pause, " + c.settings.name
+	}
+	if c.looks {
+		return "kill -9, SETNX, " + c.settings.name
 	}
 	return "kill -9, " + c.settings.name
 }
@@ -26,7 +30,9 @@ func (c gapCase) String() string {
 // gap measures with clients that write all the time. It reports the longest time without a
 // successful write after a node dies or hangs, and the number of lost writes.
 func gap(b *bench) (all []stage) {
-	for _, c := range []gapCase{{false, defaults}, {false, tuned}, {true, defaults}, {true, tuned}} {
+	for _, c := range []gapCase{
+		{false, defaults, false}, {false, tuned, false}, {false, defaults, true}, {true, defaults, false}, {true, tuned, false},
+	} {
 		st := b.beside(c.String(), 0)
 		st.subjects = append(b.rldbClusters(3), b.redisClusters(3, "--cluster-node-timeout", fmt.Sprint(b.opt.nodeTimeout))...)
 		st.alone = true
@@ -51,7 +57,7 @@ func (t *trial) gap(ctx context.Context, c gapCase) error {
 	if !slices.Contains(hurt[:], true) {
 		return errors.New("the node that is to fail serves no slots")
 	}
-	w := startWriters(ctx, t.c.addrs(), c.settings, &hurt, t.keys)
+	w := startWriters(ctx, t.c.addrs(), c.settings, &hurt, t.keys, c.looks)
 	defer w.end()
 	from, again, err := t.strike(ctx, w, victim, c.pause)
 	if err != nil {

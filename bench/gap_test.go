@@ -147,7 +147,7 @@ func TestWriters(t *testing.T) {
 	for i := range hurt {
 		hurt[i] = i%2 == 0
 	}
-	w := startWriters(context.Background(), []string{n.addr}, patient, &hurt, keyspace{size: 64})
+	w := startWriters(context.Background(), []string{n.addr}, patient, &hurt, keyspace{size: 64}, false)
 	well, err := w.waitCalm(context.Background(), time.Minute)
 	w.end()
 	if err != nil || !well {
@@ -179,7 +179,7 @@ func TestWriters(t *testing.T) {
 
 func TestWritersThatCannotWrite(t *testing.T) {
 	n := newShelves(t, &shelf{refused: func(string) bool { return true }})[0]
-	w := startWriters(context.Background(), []string{n.addr}, patient, new([slots]bool), keyspace{size: 64})
+	w := startWriters(context.Background(), []string{n.addr}, patient, new([slots]bool), keyspace{size: 64}, false)
 	defer w.end()
 	if well, err := w.waitCalm(context.Background(), 100*ms); well || err != nil {
 		t.Errorf("waitCalm reports success although no write succeeds, error %v", err)

@@ -43,6 +43,7 @@ type writers struct {
 	rdb    *redis.ClusterClient
 	hurt   *[slots]bool // slots that the failing node serves at first
 	values keyspace
+	looks  bool // they write with SETNX
 	began  time.Time
 
 	stop  context.CancelFunc
@@ -54,11 +55,11 @@ type writers struct {
 }
 
 // startWriters starts the writers.
-func startWriters(ctx context.Context, addrs []string, s clientSettings, hurt *[slots]bool, values keyspace) *writers {
+func startWriters(ctx context.Context, addrs []string, s clientSettings, hurt *[slots]bool, values keyspace, looks bool) *writers {
 	o := &redis.ClusterOptions{Addrs: addrs}
 	s.change(o)
 	w := &writers{
-		rdb: redis.NewClusterClient(o), hurt: hurt, values: values, began: time.Now(),
+		rdb: redis.NewClusterClient(o), hurt: hurt, values: values, looks: looks, began: time.Now(),
 		acks: make([][]ack, gapWriters),
 	}
 	running, stop := context.WithCancel(ctx)
@@ -83,6 +84,14 @@ func gapKey(writer, n int) string { return fmt.Sprintf("gap:%d:%d", writer, n) }
 
 func (w *writers) value(writer, n int) []byte { return w.values.appendValue(nil, writer<<40|n) }
 
+// put writes a new key.
+func (w *writers) put(ctx context.Context, key string, value []byte) error {
+	if w.looks {
+		return w.rdb.SetNX(ctx, key, value, 0).Err()
+	}
+	return w.rdb.Set(ctx, key, value, 0).Err()
+}
+
 func (w *writers) write(ctx context.Context, stopped <-chan struct{}, writer int) {
 	tick := time.NewTicker(writeEvery)
 	defer tick.Stop()
@@ -93,7 +102,7 @@ func (w *writers) write(ctx context.Context, stopped <-chan struct{}, writer int
 		case <-tick.C:
 		}
 		key := gapKey(writer, n)
-		if err := w.rdb.Set(ctx, key, w.value(writer, n), 0).Err(); err != nil {
+		if err := w.put(ctx, key, w.value(writer, n)); err != nil {
 			w.fails.Add(1)
 			w.first.CompareAndSwap(nil, &err)
 			continue

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // keyspace is n keys of 16 bytes, named as redis-benchmark names them, and their values.
@@ -45,6 +46,7 @@ type commands struct {
 	set, get   [][]byte // the words before the key
 	args       [][]byte
 	key, value []byte
+	other      [][]byte // the words of the load's other command
 }
 
 // commands returns the commands in the language of a subject.
@@ -64,6 +66,15 @@ func (c *commands) appendGet(dst []byte, i int) []byte {
 	putKey(c.key, i)
 	c.args = append(append(c.args[:0], c.get...), c.key)
 	return appendCommand(dst, c.args...)
+}
+
+// appendOther appends one of exactCommands, always the same.
+func (c *commands) appendOther(dst []byte, command string, i int) []byte {
+	if c.other == nil {
+		c.other = bytes.Fields([]byte(strings.Replace(command, "KEY", strings.Repeat("k", keyLen), 1)))
+	}
+	putKey(c.other[1][1:1+keyLen], i)
+	return appendCommand(dst, c.other...)
 }
 
 // servedBy returns the keys that a node serves: those of its slots, or all if it has no slots.

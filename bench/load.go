@@ -30,12 +30,23 @@ const answerLimit = 30 * time.Second
 // their node serves.
 type load struct {
 	keys        keyspace
-	sets        bool // otherwise GETs
-	zipf        bool // few keys get most of the commands; otherwise all get the same number
+	sets        bool   // otherwise GETs
+	zipf        bool   // few keys get most of the commands; otherwise all get the same number
+	other       string // a command that writes, in place of both: see exactCommands
+	at          placement
 	wait        waiting
 	depth       int
 	connections int
 }
+
+// placement says which nodes the connections of a load use.
+type placement int
+
+const (
+	atOwners  placement = iota // each draws the keys that its node serves
+	atPrimary                  // all use the node that serves the first key
+	atAll                      // they are spread over the nodes, and draw the first key
+)
 
 // sender is one connection of a load.
 type sender struct {
@@ -58,6 +69,17 @@ func (l *load) senders(ctx context.Context, c *cluster) ([]*sender, error) {
 	var all []*sender
 	for i := range l.connections {
 		addr := c.nodes[i%c.primaries].addr
+		if l.at != atOwners {
+			m, err := slotMapOf(ctx, addr)
+			if err != nil {
+				return nil, err
+			}
+			key := make([]byte, keyLen)
+			if putKey(key, 0); l.at == atPrimary {
+				addr = m[slotOf(key)]
+			}
+			own[addr] = []int32{0}
+		}
 		if own[addr] == nil {
 			var err error
 			if own[addr], err = l.keys.servedBy(ctx, c, addr); err != nil {
@@ -86,11 +108,15 @@ func (s *sender) pipeline() {
 	s.batch, s.expect = s.batch[:0], s.expect[:0]
 	for range s.depth {
 		i := int(s.own[s.draw()])
-		if !s.sets {
+		switch {
+		case s.other != "":
+			s.batch, s.expect = s.commands.appendOther(s.batch, s.other, i), append(s.expect, toOther)
+		case s.sets:
+			s.batch, s.expect = s.commands.appendSet(s.batch, i), append(s.expect, toSet)
+		default:
 			s.batch, s.expect = s.commands.appendGet(s.batch, i), append(s.expect, toGet)
 			continue
 		}
-		s.batch, s.expect = s.commands.appendSet(s.batch, i), append(s.expect, toSet)
 		if s.wait == waitEach {
 			s.addWait()
 		}
@@ -201,9 +227,10 @@ func (l load) measurement(name string) measurement {
 type expected byte
 
 const (
-	toSet  expected = 'S'
-	toGet  expected = 'G'
-	toWait expected = 'W'
+	toSet   expected = 'S'
+	toGet   expected = 'G'
+	toOther expected = 'O'
+	toWait  expected = 'W'
 )
 
 // tally counts the replies of a load. A SET with a WAIT counts only if the WAIT has seen a copy.
@@ -225,9 +252,9 @@ func (t *tally) note(e expected, r reply) error {
 	case r.kind == '-':
 		t.moved = t.moved || strings.HasPrefix(string(r.text), "MOVED ")
 		t.fail(1, string(r.text))
-	case e == toSet && r.kind == '+' && t.waits:
+	case (e == toOther || e == toSet && r.kind == '+') && t.waits:
 		t.unseen++
-	case e == toSet && r.kind == '+':
+	case e == toOther, e == toSet && r.kind == '+':
 		t.done++
 	case e == toWait && r.kind == ':':
 		if string(r.text) == "0" {

@@ -10,11 +10,15 @@ import (
 
 // shape is a way to run redis-benchmark.
 type shape struct {
-	test  string // the name of one of its tests, or a whole command
-	depth int    // of pipelines
+	test    string // the name of one of its tests, or a whole command
+	depth   int    // of pipelines
+	cluster bool   // with --cluster
 }
 
 func (s shape) String() string {
+	if s.cluster {
+		return fmt.Sprintf("redis-benchmark, %s, depth %d", s.test, s.depth)
+	}
 	return fmt.Sprintf("%s, depth %d", strings.ReplaceAll(s.test, "__rand_int__", "N"), s.depth)
 }
 
@@ -22,7 +26,7 @@ func (s shape) String() string {
 func benchmarks(depths []int, tests ...string) (all []measurement) {
 	for _, depth := range depths {
 		for _, test := range tests {
-			all = append(all, func(ctx context.Context, t *trial) error { return t.benchmark(ctx, shape{test, depth}) })
+			all = append(all, func(ctx context.Context, t *trial) error { return t.benchmark(ctx, shape{test: test, depth: depth}) })
 		}
 	}
 	return all
@@ -73,6 +77,9 @@ func (t *trial) redisBenchmark(ctx context.Context, s shape, n int) (float64, er
 	}
 	if t.b.opt.threads > 1 { // with this flag it measures less exactly
 		args = append(args, "--threads", strconv.Itoa(t.b.opt.threads))
+	}
+	if s.cluster {
+		args = append(args, "--cluster")
 	}
 	words := strings.Fields(s.test)
 	if len(words) == 1 {

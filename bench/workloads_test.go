@@ -31,7 +31,7 @@ func stagesOf(t *testing.T, w workload, args ...string) map[string]stage {
 func TestStages(t *testing.T) {
 	want := map[string]int{
 		"strings": 5, "types": 2, "defaults": 6, "elements": 18, "cache": 7,
-		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "gap": 4,
+		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "exact": 2, "gap": 5,
 	}
 	aimed := map[string]bool{}
 	for _, w := range workloads() {
@@ -40,7 +40,7 @@ func TestStages(t *testing.T) {
 			t.Errorf("%s has %d stages, want %d", w.name, len(stages), want[w.name])
 		}
 		for name, st := range stages {
-			if len(st.subjects) < 2 || st.subjects[0].name != "rldb" || st.prepare == nil {
+			if len(st.subjects) < 2 && name != "one queue" || st.subjects[0].name != "rldb" || st.prepare == nil {
 				t.Errorf("%s, %s: %+v", w.name, name, st)
 			}
 			for _, s := range st.subjects {

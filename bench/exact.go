@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// exactCommands are measured in a cluster. KEY is a key of the keyspace with a suffix for the type, which keeps its slot.
+// LPOP takes what LPUSH has added, and finds little if it is faster.
+var exactCommands = []string{"INCR {KEY}c", "HSET {KEY}h field value", "LPUSH {KEY}l value", "LPOP {KEY}l", "ZADD {KEY}z 1 member"}
+
+// exact compares the commands that go through the log of a slot with those of Redis Cluster, on three nodes.
+func exact(b *bench) []stage {
+	st := b.beside("3 nodes", b.opt.clusterKeys)
+	st.subjects, st.alone, st.prepare = append(b.rldbClusters(3), b.redisClusters(3)...), true, loadKeys
+	for _, depth := range []int{1, 16} {
+		for _, command := range exactCommands {
+			name, l := strings.Fields(command)[0], load{other: command, depth: depth}
+			st.measures = append(st.measures, l.measurement(fmt.Sprintf("%s, depth %d", name, depth)))
+			l.wait = waitEach
+			st.measures = append(st.measures, l.measurement(fmt.Sprintf("%s, WAIT 1 after each, depth %d", name, depth)))
+		}
+		for _, test := range []string{"SET", "GET", "INCR", "HSET", "LPUSH", "LPOP", "ZADD"} {
+			st.measures = append(st.measures, func(ctx context.Context, t *trial) error {
+				return t.benchmark(ctx, shape{test: test, depth: depth, cluster: true})
+			})
+		}
+	}
+	queue := b.beside("one queue", 1)
+	queue.subjects, queue.alone = b.rldbClusters(3), true
+	for _, depth := range []int{1, 16} {
+		l := load{other: "LPUSH {KEY}l value", depth: depth, at: atPrimary}
+		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at its primary, depth %d", depth)))
+		l.at = atAll
+		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at all three nodes, depth %d", depth)))
+	}
+	return []stage{st, queue}
+}
