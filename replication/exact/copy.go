@@ -1,7 +1,6 @@
 package exact
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -19,11 +18,6 @@ import (
 // which entries it changes, and sends those too. The last ones go with the leader's version, in its turn.
 
 const (
-	// Slots from largeSlot entries on keep their writes for recentTicks, all together up to recentBytes.
-	largeSlot   = 256
-	recentTicks = 50
-	recentBytes = 16 << 20
-
 	maxCopies     = 16  // at the same time, apart from those that a job waits for
 	rangeEntries  = 256 // of a range that is compared
 	rangesAtOnce  = 8
@@ -31,53 +25,6 @@ const (
 	partEntries   = 512
 	runningRounds = 8 // after these the slot pauses, because it changes faster than it is copied
 )
-
-// recentWrite is a write that is kept for followers that have missed it.
-type recentWrite struct {
-	request slotlog.Request
-	tick    int64
-}
-
-func (w *recentWrite) size() int64 { return int64(len(w.request.Body)) + 128 }
-
-// remember keeps a write. The caller must hold mu.
-func (s *slot) remember(r *slotlog.Request) {
-	if len(s.recent) == 0 && (len(r.Body) == 0 || r.Version.N%16 != 0 || s.l.logged.Size(s.n) < largeSlot) {
-		return
-	}
-	w := recentWrite{*r, s.l.ticks.Load()}
-	w.request.Body = bytes.Clone(r.Body)
-	s.recent = append(s.recent, w)
-	s.keeps.Store(true)
-	for kept := s.l.kept.Add(w.size()); kept > recentBytes && len(s.recent) > 0; {
-		kept = s.forgetOne()
-	}
-}
-
-// forget forgets the writes that are old at a tick, or all of them if it is negative. The caller must hold mu.
-func (s *slot) forget(now int64) {
-	for len(s.recent) > 0 && (now < 0 || now-s.recent[0].tick > recentTicks) {
-		s.forgetOne()
-	}
-}
-
-func (s *slot) forgetOne() (kept int64) {
-	kept = s.l.kept.Add(-s.recent[0].size())
-	if s.recent[0], s.recent = (recentWrite{}), s.recent[1:]; len(s.recent) == 0 {
-		s.recent = nil
-		s.keeps.Store(false)
-	}
-	return kept
-}
-
-// since returns the writes from a version on. The caller must hold mu.
-func (s *slot) since(v slotlog.Version) (_ []recentWrite, ok bool) {
-	i := slices.IndexFunc(s.recent, func(w recentWrite) bool { return w.request.Before == v })
-	if i < 0 || s.recent[len(s.recent)-1].request.Version != s.state.Version {
-		return nil, v == s.state.Version
-	}
-	return slices.Clone(s.recent[i:]), true
-}
 
 // copying brings one follower up to date. The slot's lock guards dirty and bytes.
 type copying struct {
@@ -241,13 +188,14 @@ func (c *copying) resend(from slotlog.Version) (done bool, err error) {
 	}
 	defer l.s.endTurn()
 	l.s.mu.Lock()
-	writes, ok := l.s.since(from)
+	recent, to := slices.Clone(l.s.recent), l.s.state.Version
 	l.s.mu.Unlock()
+	writes, ok := between(recent, from, to)
 	if !ok {
 		return false, nil
 	}
 	for i := range writes {
-		r := &writes[i].request
+		r := &writes[i]
 		r.Term, r.Whole = l.term, l.whole
 		c.f.out.send(r, c.f, 0)
 	}

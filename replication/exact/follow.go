@@ -15,6 +15,7 @@ import (
 type delivery struct {
 	l       *Log
 	items   []item
+	ahead   [16]engine.Key // memory for prefetch
 	left    atomic.Int32
 	answer  func([]byte, error)
 	out     []byte
@@ -51,6 +52,9 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 	d.left.Store(int32(len(d.items)) + 1)
 	usable := l.usable()
 	for i := range d.items {
+		if i%len(d.ahead) == 0 && len(d.items) > 1 {
+			d.prefetch(d.items[i:min(i+len(d.ahead), len(d.items))])
+		}
 		if x := &d.items[i]; usable {
 			x.s = l.slot(x.request.Slot)
 			x.s.inTurn(x)
@@ -60,6 +64,22 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 		}
 	}
 	d.itemDone()
+}
+
+// prefetch announces the first entry that each of some requests changes.
+func (d *delivery) prefetch(items []item) {
+	keys := d.ahead[:0]
+	for i := range items {
+		if r := &items[i].request; r.Kind == slotlog.Append {
+			var c slotlog.Change
+			changes := slotlog.NewReader(r.Body)
+			if changes.Change(&c); changes.Err() == nil && c.Space < engine.Spaces {
+				keys = append(keys, engine.Key{Slot: r.Slot, Space: c.Space, Hash: engine.Hash(c.Name), Name: c.Name})
+			}
+		}
+	}
+	d.l.logged.Prefetch(keys)
+	clear(keys)
 }
 
 func (d *delivery) itemDone() {

@@ -28,7 +28,7 @@ type slot struct {
 	asked   slotlog.Term // the last term that this node has promised in a fresh election
 	highest slotlog.Term // that another owner has reported
 	copy    uint64       // the number of the copy that this node is getting in the promised term; 0: none
-	recent  []recentWrite
+	recent  []chunk
 
 	driving bool   // a goroutine is in drive
 	busy    bool   // somebody has the turn

@@ -124,6 +124,31 @@ func (s *Store) Holders(database uint8) []*Store {
 // Logged returns the logged part of a store, or nil.
 func (s *Store) Logged() *Logged { return s.logged }
 
+// Prefetch announces entries that will probably be written next. It changes the slice.
+func (l *Logged) Prefetch(keys []engine.Key) {
+	l.store.eng.Prefetch(keys, MetaOnly)
+	keys = slices.CompactFunc(keys, func(a, b engine.Key) bool { return a.Slot == b.Slot })
+	for i := range keys {
+		keys[i] = versionKey(keys[i].Slot)
+	}
+	l.store.eng.Prefetch(keys, MetaOnly)
+}
+
+// prefetchPlain is Prefetch for plain keys that may be logged.
+func (l *Logged) prefetchPlain(keys []engine.Key) {
+	n := 0
+	for _, k := range keys {
+		if k.Space == 0 && l.Used(k.Slot) {
+			k.Space = loggedSpace
+			keys[n] = k
+			n++
+		}
+	}
+	if n > 0 {
+		l.Prefetch(keys[:n])
+	}
+}
+
 // Claims returns the number of claims.
 func (l *Logged) Claims() int64 { return max(l.claims.Load(), 0) }
 

@@ -209,7 +209,9 @@ func (s *Store) Prefetch(keys []engine.Key, mode engine.Mode) {
 			keys[i] = o.stored(keys[i])
 		}
 	}
-	s.eng.Prefetch(keys, mode)
+	if s.eng.Prefetch(keys, mode); s.logged != nil {
+		s.logged.prefetchPlain(keys)
+	}
 }
 
 // SlotKeys returns the number of keys in a slot of database 0.

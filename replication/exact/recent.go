@@ -1,0 +1,71 @@
+package exact
+
+import "github.com/rldb/rldb/replication/slotlog"
+
+const (
+	// Slots from largeSlot entries on keep their writes for recentTicks, all together up to recentBytes.
+	largeSlot   = 256
+	recentTicks = 50
+	recentBytes = 16 << 20
+	// chunkBytes is the size from which a chunk gets no more writes.
+	chunkBytes = 32 << 10
+)
+
+// chunk has encoded writes that are kept for followers that have missed them. Its bytes never change.
+type chunk struct {
+	requests []byte
+	tick     int64 // of the last one
+}
+
+// remember keeps a write. The caller must hold mu.
+func (s *slot) remember(r *slotlog.Request) {
+	if len(s.recent) == 0 && (len(r.Body) == 0 || r.Version.N%16 != 0 || s.l.logged.Size(s.n) < largeSlot) {
+		return
+	}
+	before := 0
+	switch n := len(s.recent); {
+	case n == 0:
+		s.recent = []chunk{{}}
+		s.keeps.Store(true)
+	case len(s.recent[n-1].requests) >= chunkBytes:
+		s.recent = append(s.recent, chunk{requests: make([]byte, 0, chunkBytes+chunkBytes/4)})
+	default:
+		before = cap(s.recent[n-1].requests)
+	}
+	c := &s.recent[len(s.recent)-1]
+	if c.requests, c.tick = r.Append(c.requests), s.l.ticks.Load(); cap(c.requests) == before {
+		return
+	}
+	for kept := s.l.kept.Add(int64(cap(c.requests) - before)); kept > recentBytes && len(s.recent) > 0; {
+		kept = s.forgetOne()
+	}
+}
+
+// forget forgets the writes that are old at a tick, or all of them if it is negative. The caller must hold mu.
+func (s *slot) forget(now int64) {
+	for len(s.recent) > 0 && (now < 0 || now-s.recent[0].tick > recentTicks) {
+		s.forgetOne()
+	}
+}
+
+func (s *slot) forgetOne() (kept int64) {
+	kept = s.l.kept.Add(-int64(cap(s.recent[0].requests)))
+	if s.recent[0], s.recent = (chunk{}), s.recent[1:]; len(s.recent) == 0 {
+		s.recent = nil
+		s.keeps.Store(false)
+	}
+	return kept
+}
+
+// between returns the writes that lead from one version to another. ok is false if the chunks do not have them.
+func between(chunks []chunk, from, to slotlog.Version) (writes []slotlog.Request, ok bool) {
+	for _, c := range chunks {
+		for r := slotlog.NewReader(c.requests); r.More(); {
+			var w slotlog.Request
+			if r.Request(&w); w.Before == from {
+				writes, from = append(writes, w), w.Version
+			}
+		}
+	}
+	return writes, from == to
+}
