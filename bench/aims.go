@@ -12,7 +12,7 @@ var aims = map[string]map[string]aim{
 		"kill -9, our settings, no write to its keys":    {atMost, 1},
 		"pause, our settings, no write to its keys":      {atMost, 3},
 	},
-	"redis-server": withCPUAims(map[string]aim{
+	"redis-server": withExactAims(withCPUAims(map[string]aim{
 		"1,000,000 keys, SET, depth 1":  {atLeast, 0.95},
 		"1,000,000 keys, GET, depth 1":  {atLeast, 0.95},
 		"1,000,000 keys, SET, depth 16": {atLeast, 1.5},
@@ -37,7 +37,7 @@ var aims = map[string]map[string]aim{
 		"3 nodes, GET, depth 16":                    {atLeast, 0.6},
 		"3 nodes, SET, WAIT 1 after each, depth 1":  {atLeast, 2},
 		"3 nodes, SET, WAIT 1 after each, depth 16": {atLeast, 2},
-	}),
+	})),
 	olricName: {
 		"3 nodes, SET, depth 1":  {atLeast, 5},
 		"3 nodes, GET, depth 1":  {atLeast, 5},
@@ -54,6 +54,18 @@ func withCPUAims(all map[string]aim) map[string]aim {
 	for keys, most := range map[int]float64{1: 0.9, 1_000_000: 0.6, 10_000_000: 0.6, 50_000_000: 0.6} {
 		for _, s := range []shape{{test: "SET", depth: 16}, {test: "GET", depth: 16}, {test: "SET", depth: 64}, {test: "GET", depth: 64}} {
 			all[count(keys, "key")+", "+s.String()+cpuAim] = aim{atMost, most}
+		}
+	}
+	return all
+}
+
+// withExactAims adds the aims for the commands that go through the logs.
+func withExactAims(all map[string]aim) map[string]aim {
+	for _, command := range []string{"INCR", "HSET", "LPUSH", "LPOP", "ZADD"} {
+		for depth, least := range map[int]float64{1: 0.75, 16: 0.6} {
+			all[fmt.Sprintf("3 nodes, %s, depth %d", command, depth)] = aim{atLeast, least}
+			all[fmt.Sprintf("3 nodes, redis-benchmark, %s, depth %d", command, depth)] = aim{atLeast, least}
+			all[fmt.Sprintf("3 nodes, %s, WAIT 1 after each, depth %d", command, depth)] = aim{atLeast, 1}
 		}
 	}
 	return all

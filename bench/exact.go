@@ -13,7 +13,7 @@ var exactCommands = []string{"INCR {KEY}c", "HSET {KEY}h field value", "LPUSH {K
 // exact compares the commands that go through the log of a slot with those of Redis Cluster, on three nodes.
 func exact(b *bench) []stage {
 	st := b.beside("3 nodes", b.opt.clusterKeys)
-	st.subjects, st.alone, st.prepare = append(b.rldbClusters(3), b.redisClusters(3)...), true, loadKeys
+	st.subjects, st.alone, st.prepare = append(b.rldbClusters(3), b.redisClusters(3)...), true, loadExact
 	for _, depth := range []int{1, 16} {
 		for _, command := range exactCommands {
 			name, l := strings.Fields(command)[0], load{other: command, depth: depth}
@@ -29,6 +29,7 @@ func exact(b *bench) []stage {
 	}
 	queue := b.beside("one queue", 1)
 	queue.subjects, queue.alone = b.rldbClusters(3), true
+	queue.prepare = func(context.Context, *trial) error { return nil }
 	for _, depth := range []int{1, 16} {
 		l := load{other: "LPUSH {KEY}l value", depth: depth, at: atPrimary}
 		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at its primary, depth %d", depth)))
@@ -36,4 +37,14 @@ func exact(b *bench) []stage {
 		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at all three nodes, depth %d", depth)))
 	}
 	return []stage{st, queue}
+}
+
+// loadExact creates all keys, because the first command on a key costs more than later ones.
+func loadExact(ctx context.Context, t *trial) error {
+	for _, with := range exactCommands {
+		if err := (keyspace{n: t.keys.n, with: with}).load(ctx, t.c); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 // keyspace is n keys of 16 bytes, named as redis-benchmark names them, and their values.
 type keyspace struct {
+	with string // one of exactCommands, which load sends in place of SET
 	n    int
 	size int // bytes of a value
 }
@@ -146,7 +147,11 @@ func (k keyspace) loadPart(ctx context.Context, c *cluster, addr string, own []i
 		some := own[from:min(from+loadBatch, len(own))]
 		batch = batch[:0]
 		for _, i := range some {
-			batch = commands.appendSet(batch, int(i))
+			if k.with != "" {
+				batch = commands.appendOther(batch, k.with, int(i))
+			} else {
+				batch = commands.appendSet(batch, int(i))
+			}
 		}
 		if err := conn.write(batch); err != nil {
 			return err
@@ -154,12 +159,12 @@ func (k keyspace) loadPart(ctx context.Context, c *cluster, addr string, own []i
 		for range some {
 			if r, err := conn.read(); err != nil {
 				return err
-			} else if r.kind != '+' {
-				return fmt.Errorf("unexpected reply to SET: %.100q", r.text)
+			} else if r.kind != '+' && (k.with == "" || r.kind == '-') {
+				return fmt.Errorf("unexpected reply: %.100q", r.text)
 			}
 		}
 	}
-	for i := 0; i < len(own); i += max(1, len(own)/250) {
+	for i := 0; i < len(own) && k.with == ""; i += max(1, len(own)/250) {
 		if err := conn.write(commands.appendGet(batch[:0], int(own[i]))); err != nil {
 			return err
 		}

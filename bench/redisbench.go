@@ -58,7 +58,11 @@ func (t *trial) calibrate(ctx context.Context, s shape) error {
 		if err != nil {
 			return err
 		}
-		if all := rate * t.b.opt.run.Seconds(); float64(n) > all/10 {
+		all := rate * t.b.opt.run.Seconds()
+		if s.cluster { // it notices its end only four times a second
+			all *= 4
+		}
+		if float64(n) > all/10 && (!s.cluster || float64(n) > rate/3) {
 			t.requests[s] = max(int(all), t.clients)
 			return nil
 		}
