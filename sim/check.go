@@ -289,7 +289,8 @@ func (c *cluster) checkLifetimes(key string, ops []*operation) {
 				continue
 			}
 			passed := time.Duration(o.now-x.now) * time.Millisecond // by the clocks of the nodes
-			if off := passed - (o.began - x.began); off.Abs() > expiryTolerance {
+			// A leader reads its clock at some time during the command.
+			if off := passed - min(max(passed, o.began-x.ended), o.ended-x.began); off.Abs() > expiryTolerance {
 				c.w.fault("a time to live is off by %v: %v judged by %v", off, x, o)
 				return
 			}
