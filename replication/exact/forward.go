@@ -13,7 +13,7 @@ import (
 // A node sends the waiting jobs of a slot to its leader in one message, and the next ones when these have ended. So the
 // jobs that the leader refuses can go elsewhere in their order.
 //
-// A message of kindRun has the number of the batch, the slot, and for each job its op, its number and its words. The
+// A message of kindRun has the number of the batch, the slot, and for each job its op, its argument and its words. The
 // words of other ops than opCommand are their keys, each after a byte for its space. The answer is a 0 if the jobs have
 // not ended yet; a message of kindAwait with the number of the batch then asks again. Otherwise it is a 1, the owner
 // that leads instead or nothing, and for each job a code, a number and words.
@@ -144,7 +144,7 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 	sent := 0
 	for _, j := range jobs {
 		before := len(b)
-		b = slotlog.AppendWords(binary.AppendUvarint(append(b, byte(j.op)), j.number), j.words())
+		b = slotlog.AppendWords(binary.AppendUvarint(append(b, byte(j.op)), j.arg), j.words())
 		if sent > 0 && len(b) > batchBytes {
 			b = b[:before]
 			break

@@ -61,7 +61,8 @@ type Job struct {
 
 	op     op
 	keys   []engine.Key   // of other ops than opCommand
-	number uint64         // their argument, and then their result
+	arg    uint64         // their argument
+	number uint64         // their result
 	values []record.Value // the result of opLook
 	after  func()         // is called after each run of the transaction; may be nil
 
@@ -87,13 +88,13 @@ type op uint8
 
 const (
 	opCommand op = iota
-	opSync       // move the plain records of the keys to the log; number is the version of a value that they replace
+	opSync       // move the plain records of the keys to the log; arg is the version of a value that they replace
 	opLook       // read the keys
 	opDelete     // delete the keys; the result is their number
 	opExpire     // remove the keys that have expired
 	opRemove     // remove other entries that are due; the result is 1 if there were any
-	opLevel      // bring the followers up to date, after a new election if number is 1; the result is their number
-	opOutcome    // number is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
+	opLevel      // bring the followers up to date, after a new election if arg is 1; the result is their number
+	opOutcome    // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
 	ops
 	opWait = ops // wait until a write is committed. Only the leader's own tasks use it
 )
@@ -153,8 +154,8 @@ type endFunc func(error)
 func (f endFunc) Ended(err error) { f(err) }
 
 // newJob returns a job of another op than opCommand. Its keys must not change.
-func (l *Log) newJob(o op, keys []engine.Key, number uint64, done func(*Job, error)) *Job {
-	j := &Job{op: o, keys: keys, number: number}
+func (l *Log) newJob(o op, keys []engine.Key, arg uint64, done func(*Job, error)) *Job {
+	j := &Job{op: o, keys: keys, arg: arg}
 	j.End = endFunc(func(err error) { done(j, err) })
 	mode := replica.MetaOnly
 	switch o {

@@ -215,7 +215,8 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	}
 }
 
-// wait makes a job wait for the quorum of the last message.
+// wait makes a job wait for the quorum of the last message. The job must have its results then, because it may also end
+// by resolve.
 func (l *leadership) wait(j *Job, r *slotlog.Request) {
 	j.seq, j.since, j.size = l.seq, l.s.l.ticks.Load(), len(r.Body)
 	j.Here, j.Wrote, j.version = true, r.Kind == slotlog.Append, r.Version
@@ -224,6 +225,11 @@ func (l *leadership) wait(j *Job, r *slotlog.Request) {
 	switch j.op {
 	case opCommand:
 		l.s.l.counts.commands.Add(1)
+	case opOutcome:
+		n, known := l.history.End(slotlog.Term(j.arg))
+		if j.number = 0; known {
+			j.number = n + 1
+		}
 	case opWait:
 		l.claims = l.seq
 		for i := range l.followers {
@@ -271,13 +277,7 @@ func (l *leadership) finished() turn {
 	if j := l.pending.head; j != nil && j.seq <= l.committed {
 		l.count(l.pending.pop(), -1)
 		j.Copies = l.having(j.seq)
-		switch j.op {
-		case opOutcome:
-			n, known := l.history.End(slotlog.Term(j.number))
-			if j.number = 0; known {
-				j.number = n + 1
-			}
-		case opLevel:
+		if j.op == opLevel {
 			l.levelling.push(j)
 			if x := l.catchUp(true); x != nil {
 				return x

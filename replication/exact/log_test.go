@@ -81,6 +81,36 @@ func TestLogsAreOffUntilTheyAreNeeded(t *testing.T) {
 	})
 }
 
+// TestOutcomeFromADeposedLeader deposes a leader while a former one's question waits for its quorum. The question ends
+// with the write that follows it, and must have its true answer: otherwise lost writes would be acknowledged.
+func TestOutcomeFromADeposedLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := startAlone(t, nil)
+		if err := level0(l); err != nil {
+			t.Fatal(err)
+		}
+		s, answer := l.slot(0), make(chan uint64, 1)
+		s.change(func() {
+			former := s.lead.term - 1 // none of its writes is in the log
+			kinds := []slotlog.Kind{slotlog.Confirm, slotlog.Append}
+			for i, j := range []*Job{
+				l.newJob(opOutcome, nil, uint64(former), func(j *Job, _ error) { answer <- j.number }),
+				l.newJob(opRemove, nil, 0, func(*Job, error) {}),
+			} {
+				j.s = s
+				s.open.Add(1)
+				l.open.Add(1)
+				s.lead.seq++
+				s.lead.wait(j, &slotlog.Request{Kind: kinds[i], Version: s.state.Version})
+			}
+			s.lead.ended = true
+		})
+		if got := <-answer; got != 1 {
+			t.Errorf("the answer is %d, want 1", got)
+		}
+	})
+}
+
 func FuzzSaved(f *testing.F) {
 	f.Add((&saved{level: on, used: true, member: "a/b", decision: 3}).encode())
 	f.Add([]byte("\ufeffheld false a/b 1\r\n"))

@@ -30,7 +30,7 @@ func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
 	j.moves++
 	var replaced uint64
 	if j.op == opSync {
-		replaced = j.number
+		replaced = j.arg
 	}
 	keys, needed := s.keysAhead(j, keys)
 	return turnFunc(func() {

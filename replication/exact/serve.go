@@ -75,7 +75,7 @@ func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error))
 }
 
 // start starts the i-th job.
-func (b *Batch) start(i int, slot uint16, o op, number uint64, words [][]byte) {
+func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 	if o == opCommand {
 		b.l.o.Serve(b, words, func(words [][]byte, pos engine.Position, err error) {
 			b.pos[i] = pos
@@ -88,7 +88,7 @@ func (b *Batch) start(i int, slot uint16, o op, number uint64, words [][]byte) {
 		b.ended(i, result{}, slotlog.ErrFormat)
 		return
 	}
-	j := b.l.newJob(o, keys, number, func(j *Job, err error) {
+	j := b.l.newJob(o, keys, arg, func(j *Job, err error) {
 		b.pos[i] = j.pos
 		b.ended(i, result{number: j.number, words: j.valueWords()}, err)
 	})

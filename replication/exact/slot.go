@@ -243,8 +243,8 @@ func (s *slot) runHere(v *View, q *queue) turn {
 	if s.preparing {
 		return nil
 	}
-	if j.op == opLevel && j.number == 1 {
-		j.number, s.whole = 0, true
+	if j.op == opLevel && j.arg == 1 {
+		j.arg, s.whole = 0, true
 	}
 	if l == nil || l.term.Decision() != v.Decision || s.whole {
 		if l != nil && l.pending.head != nil {
