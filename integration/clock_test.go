@@ -44,6 +44,15 @@ func TestExpiryAfterAMemberRestarts(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(n.dir, "node.clock")))
 	n.clock.set(2 * time.Hour)
 	n.start()
+	eventually(t, agreeTimeout, "the node reaches enough owners", func() error {
+		sent := time.Now()
+		f, err := n.connectTo(0).do("PTTL", before.key)
+		if err != nil || f.isError() {
+			return fmt.Errorf("%q, %v", f.raw, err)
+		}
+		must(t, before.check(f, sent, time.Now()))
+		return nil
+	})
 	before.checkThrough(t, c.nodes)
 	n.setExpiring("after", time.Minute).checkThrough(t, c.nodes)
 }

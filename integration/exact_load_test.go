@@ -224,7 +224,7 @@ func (l *exactLoad) check(t *testing.T, n *clusterNode) {
 			}
 		}
 	}
-	t.Logf("outcomes: %v; linearizable histories of %d: %v (the search for the others took too long)", outcomes, l.phase.Load()+1, checked)
+	t.Logf("outcomes: %v; linearizable histories of %d: %v; the search gives up after 2 s", outcomes, l.phase.Load()+1, checked)
 	if len(checked) < 3 {
 		t.Errorf("only these histories could be checked: %v", checked)
 	}
