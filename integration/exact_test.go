@@ -152,8 +152,12 @@ func testExactUnderFaults(t *testing.T, engine string, size int) {
 
 // TestDifferentialCluster is TestDifferential in database 1 of a cluster, through a node that must forward every command.
 func TestDifferentialCluster(t *testing.T) {
-	forEachEngine(t, durableEngines, func(t *testing.T, engine string) {
-		c := startCluster(t, 3, clusterOptions{engine: engine, longTimeout: true, race: engine == "lsm", flags: forwarding})
+	engines := []string{"bitcask"}
+	if soak() {
+		engines = allEngines
+	}
+	forEachEngine(t, engines, func(t *testing.T, engine string) {
+		c := startCluster(t, 3, clusterOptions{engine: engine, longTimeout: true, race: soak(), flags: forwarding})
 		_, others := c.byRole(1, "")
 		ref := startRedis(t, nodeOptions{})
 		p := &pair{redisAddr: ref.addr, rldbAddr: others[0].addr(), node: others[0].process, how: newComparisons(),
@@ -339,8 +343,8 @@ func TestExactWithoutMajority(t *testing.T) {
 		n.pause()
 	}
 	c.waitAgreed(c.without(owners...)...)
+	says(t, x, "-CLUSTERDOWN", "SCARD", "{k}set") // it ends when this node, too, has noticed the pause
 	says(t, x, "-CLUSTERDOWN", "INCR", "{k}counter")
-	says(t, x, "-CLUSTERDOWN", "SCARD", "{k}set")
 	says(t, x, "-CLUSTERDOWN", "SET", "{k}set", "v")
 	says(t, x, "$1 1$", "GET", "{k}counter")
 	says(t, x, "+OK", "SET", "{k}counter", "41")

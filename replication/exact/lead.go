@@ -286,7 +286,7 @@ func (l *leadership) finished() turn {
 		}
 		return (*jobEnd)(j)
 	}
-	if j := l.levelling.head; j != nil && (l.ended || !l.awaits(j.seq)) {
+	if j := l.levelling.head; j != nil && (l.ended || !l.awaits(j)) {
 		j.number = uint64(l.having(j.seq))
 		return (*jobEnd)(l.levelling.pop())
 	}
@@ -308,10 +308,14 @@ func (l *leadership) having(seq uint64) (n int) {
 	return n
 }
 
-// awaits reports whether another follower may yet accept a message.
-func (l *leadership) awaits(seq uint64) bool {
+// levelTicks is how long a job waits for a follower that can be called, and fails. It may be about to switch its logs on.
+const levelTicks = 10
+
+// awaits reports whether another follower may yet accept the message of a job.
+func (l *leadership) awaits(j *Job) bool {
+	young := l.s.l.ticks.Load()-j.since < levelTicks
 	for i := range l.followers {
-		if f := &l.followers[i]; f.accepted < seq && (f.streams || f.copy != nil || f.tried < seq && f.up()) {
+		if f := &l.followers[i]; f.accepted < j.seq && (f.streams || f.copy != nil || (young || f.tried < j.seq) && f.up()) {
 			return true
 		}
 	}
