@@ -96,7 +96,7 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 	var again []*Job
 	for i, j := range jobs {
 		switch {
-		case i >= r.sent, r.refused(i), r.lost && !j.writes:
+		case i >= r.sent, r.refused(i), r.lost && !j.writes && j.op != opDelete: // a late deletion could remove a new value
 			again = append(again, j)
 		default:
 			if j.op == opCommand {
