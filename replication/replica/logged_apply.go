@@ -151,7 +151,7 @@ func covers(e *engine.Txn, k engine.Key, c *slotlog.Claim) (yes, ok bool) {
 		return ok, ok
 	}
 	var w record.Versioned
-	return w.Decode(plain.Value) == nil && c.Rest.Vector.Covers(w.Vector), true
+	return w.Decode(plain.Value) == nil && c.Covers(&w), true
 }
 
 // count adds a change to the counters.

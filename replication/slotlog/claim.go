@@ -1,6 +1,10 @@
 package slotlog
 
-import "github.com/rldb/rldb/record"
+import (
+	"slices"
+
+	"github.com/rldb/rldb/record"
+)
 
 // Actors in version vectors that are no process.
 const (
@@ -26,7 +30,7 @@ type Claim struct {
 // returns a new time above floor.
 func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.HLC) record.HLC) Claim {
 	to := Claim{Moving: true, Value: c.Value, Rest: record.Merge(plain, &c.Rest)}
-	if v := c.Value; v != nil && overwritten(plain, v.Dot) {
+	if c.outdated(plain) {
 		to.Value = nil
 	}
 	if len(to.Rest.Values) == 0 {
@@ -44,14 +48,18 @@ func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.
 	return to
 }
 
-// overwritten reports whether a plain write, and not the log, has removed a value from a record.
-func overwritten(w *record.Versioned, d record.Dot) bool {
-	for i := range w.Values {
-		if w.Values[i].Dot == d {
-			return false
-		}
+// Covers reports whether a moving claim has seen all that an owner's plain record says.
+func (c *Claim) Covers(plain *record.Versioned) bool {
+	return c.Rest.Vector.Covers(plain.Vector) && !c.outdated(plain)
+}
+
+// outdated reports whether a plain write or an earlier move has removed the claim's value from a plain record. Vectors
+// alone do not show the second case, because all moves are one actor.
+func (c *Claim) outdated(plain *record.Versioned) bool {
+	if c.Value == nil || slices.ContainsFunc(plain.Values, func(v record.Value) bool { return v.Dot == c.Value.Dot }) {
+		return false
 	}
-	return w.Vector.Has(d) && w.Vector.At(Mover) <= d.HLC
+	return plain.Vector.Has(c.Value.Dot) && plain.Vector.At(Mover) < c.Rest.Vector.At(Mover)
 }
 
 // Append appends the encoding of c: a byte that is 1 if it is moving, and its value and the rest, each as a record

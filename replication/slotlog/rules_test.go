@@ -136,3 +136,16 @@ func TestPlan(t *testing.T) {
 		}
 	}
 }
+
+// TestAValueIsNotMovedTwice has a leader that has missed an earlier move of its value, whose claim is gone.
+func TestAValueIsNotMovedTwice(t *testing.T) {
+	stale := written(record.Versioned{}, 10, 100, "old")
+	earlier := new(Claim).Plan(&stale, 1, func(record.HLC) record.HLC { return 200 })
+	c := new(Claim).Plan(&stale, 1, func(record.HLC) record.HLC { return 300 })
+	if c.Covers(&earlier.Rest) || c.Plan(&earlier.Rest, 1, nil).Value != nil {
+		t.Error("the earlier move was not noticed")
+	}
+	if !c.Covers(&c.Rest) || !c.Covers(&stale) || c.Plan(&c.Rest, 1, nil).Value == nil {
+		t.Error("the claim's own move was taken for an earlier one")
+	}
+}
