@@ -28,6 +28,17 @@ func TestSeeds(t *testing.T) { runSeeds(t, OptionsOf, shortRun) }
 // linearizable, and so are those of strings with strict quorums.
 func TestSeedsWithLogs(t *testing.T) { runSeeds(t, OptionsWithLogs, max(shortRun/4, 2)) }
 
+// TestSeedsThatHaveFailed runs those that docs/BUGS.md names.
+func TestSeedsThatHaveFailed(t *testing.T) {
+	seeds := []uint64{224, 228, 363}
+	each(0, len(seeds), func(i uint64) Options { return OptionsWithLogs(seeds[i]) }, func(o *Options, r *Result) bool {
+		if len(r.Faults) > 0 {
+			report(t, o, r)
+		}
+		return true
+	})
+}
+
 func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 	if *oneSeed >= 0 {
 		t.Skip("TestSeed runs one")
@@ -102,7 +113,11 @@ func report(t *testing.T, o *Options, r *Result) {
 	for _, f := range r.Faults {
 		text += "\n  " + f
 	}
-	t.Errorf("%v%s\nthe end of its trace:\n%s(make sim SEED=%d shows all of it)", o, text, r.Tail, o.Seed)
+	logs := ""
+	if o.Logs {
+		logs = " LOGS=1"
+	}
+	t.Errorf("%v%s\nthe end of its trace:\n%s(make sim SEED=%d%s shows all of it)", o, text, r.Tail, o.Seed, logs)
 }
 
 // TestSeed runs the seed that -seed names, and prints all that happens.

@@ -225,7 +225,8 @@ func (l *Log) SetView(v *View) {
 	l.surveyNow.Set()
 }
 
-// Lose says that the directory has turned out to be an old copy. It must be called while the store is sealed.
+// Lose says that the directory has turned out to be an old copy. It must be called before Start, or while the store is
+// sealed.
 func (l *Log) Lose() { l.setLost(true) }
 
 func (l *Log) setLost(lost bool) {

@@ -96,10 +96,10 @@ func (r *Repair) update() {
 	ended := f.catchUp()
 	if ended {
 		r.outage = nil
-		if r.directory.marks.rebuilding && !r.directory.emptying {
-			r.directory.marks.rebuilding = false
-			r.saveMarks.Set()
-		}
+	}
+	if d := r.directory; d.marks.rebuilding && !f.behind && !d.emptying && !r.o.Store.Status().Unsure() {
+		d.marks.rebuilding = false
+		r.saveMarks.Set()
 	}
 	r.publish()
 	missing := len(f.missing()) > 0

@@ -53,12 +53,13 @@ func (r *Repair) openDirectory() {
 		r.o.Log.Error("cannot read the marks of the data directory", "err", err)
 	}
 	r.o.Lost = r.o.Lost || d.marks.rebuilding
+	if (d.marks.rebuilding || d.marks.emptying) && r.o.Stale != nil {
+		r.o.Stale()
+	}
 	switch {
 	case d.marks.emptying:
 		r.o.Store.Seal(true)
-		if d.emptying = true; r.o.Stale != nil {
-			r.o.Stale()
-		}
+		d.emptying = true
 	case r.o.Store.Stats().Keys > 0:
 		r.o.Store.Seal(true)
 		d.trial = &trial{

@@ -48,6 +48,9 @@ func (s *Status) Set(current, informed time.Duration, lost bool) {
 // Current reports whether the copies of this node count for reads.
 func (s *Status) Current() bool { return s.before(&s.current) && !s.unsure.Load() }
 
+// Unsure returns what SetUnsure has set.
+func (s *Status) Unsure() bool { return s.unsure.Load() }
+
 // SetUnsure says whether this node may have forgotten which keys are logged. It is not current then.
 func (s *Status) SetUnsure(unsure bool) { s.unsure.Store(unsure) }
 
