@@ -49,7 +49,9 @@ func inLogs(f exact.Faults) func(*Options) {
 	return func(o *Options) {
 		*o = OptionsWithLogs(o.Seed)
 		o.Sloppy, o.Pace, o.Bugs.Logs = false, 400*time.Millisecond, f
-		o.Wipes, o.Changes = f.LostCounts, f.OneRing
+		if o.Wipes, o.Changes = f.LostCounts, f.OneRing; f.LostCounts {
+			o.Overlap, o.Nodes, o.N, o.R, o.W = true, 3, 3, 2, 2
+		}
 	}
 }
 
