@@ -43,7 +43,7 @@ type Command interface {
 	Ran(result [][]byte) error
 }
 
-// Ender is told the end of a job, on any goroutine. It must not wait.
+// Ender receives the end of a job, on any goroutine. It must not wait.
 type Ender interface{ Ended(error) }
 
 // Job is a transaction for the log of a slot. It must not change from Start until its end.

@@ -21,7 +21,7 @@ type slot struct {
 	open  atomic.Int32 // jobs
 	keeps atomic.Bool  // it has recent writes
 
-	pos engine.Position // of the last write here. It belongs to whoever has the turn
+	pos engine.Position // of the last write here. The turn guards it
 
 	mu      sync.Mutex // guards the fields below
 	state   slotlog.State
@@ -341,7 +341,7 @@ func (s *slot) watch() {
 	}
 }
 
-// restart makes the slot begin anew with a state. The caller must have the turn.
+// restart resets the slot to a state. The caller must have the turn.
 func (s *slot) restart(state slotlog.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
