@@ -187,6 +187,10 @@ func (l *link) connect() (net.Conn, error) {
 	if err != nil {
 		return nil, timedOut(err)
 	}
+	// The system must not go on sending requests after their calls have failed: a forwarded command would take effect late.
+	if tcp, ok := c.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // if it fails, the connection is broken anyway
+	}
 	if l.o.TLS != nil {
 		c = tls.Client(c, l.tls())
 	}
