@@ -3,6 +3,7 @@ package integration
 import (
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -110,8 +111,22 @@ func (n *clusterNode) kill() {
 	n.process = nil
 }
 
-// pause stops the node's threads until resume.
-func (n *clusterNode) pause()  { n.process.signal(n.t, syscall.SIGSTOP) }
+// pause stops the node's threads until resume. Where /proc shows them, it waits until all have stopped.
+func (n *clusterNode) pause() {
+	n.process.signal(n.t, syscall.SIGSTOP)
+	eventually(n.t, agreeTimeout, n.name+" stops", func() error {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.process.cmd.Process.Pid))
+		for _, path := range threads {
+			if stat, _ := os.ReadFile(path); runningThread.Match(stat) {
+				return fmt.Errorf("%s has %.40q", path, stat)
+			}
+		}
+		return nil
+	})
+}
+
+var runningThread = regexp.MustCompile(`\) [RS] `)
+
 func (n *clusterNode) resume() { n.process.signal(n.t, syscall.SIGCONT) }
 
 // do sends a command to this node only.
