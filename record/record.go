@@ -81,25 +81,33 @@ func AppendHead(dst []byte, r *Record) []byte {
 
 // Decode decodes a record. It does not check the value's checksum: see Verify.
 func Decode(b []byte) (r Record, err error) {
-	if len(b) < headLen || b[0] != version || b[2]&^hasExpiry != 0 {
-		return Record{}, ErrFormat
+	if err = r.Decode(b); err != nil {
+		return Record{}, err
 	}
-	r.Type = Type(b[1])
+	return r, nil
+}
+
+// Decode is the function Decode without a copy of the result. After an error r has no meaning.
+func (r *Record) Decode(b []byte) error {
+	if len(b) < headLen || b[0] != version || b[2]&^hasExpiry != 0 {
+		return ErrFormat
+	}
+	r.Type, r.ExpireAt, r.Cut = Type(b[1]), 0, false
 	r.Dot.Actor = binary.LittleEndian.Uint64(b[3:])
 	r.Dot.HLC = HLC(binary.LittleEndian.Uint64(b[11:]))
 	r.CRC = binary.LittleEndian.Uint32(b[19:])
 	r.Value = b[headLen:]
 	if b[2]&hasExpiry != 0 {
 		if len(b) < MaxHead {
-			return Record{}, ErrFormat
+			return ErrFormat
 		}
 		r.ExpireAt = int64(binary.LittleEndian.Uint64(b[headLen:]))
 		if r.ExpireAt <= 0 {
-			return Record{}, ErrFormat
+			return ErrFormat
 		}
 		r.Value = b[MaxHead:]
 	}
-	return r, nil
+	return nil
 }
 
 // Verify returns ErrCorrupt if the value does not match its checksum.

@@ -83,7 +83,7 @@ func (c *checker) nameOf(k *engine.Key) string {
 func (c *checker) region(slot uint16, space uint8) error {
 	var keys []engine.Key
 	err := c.reader.Each(slot, space, func(k engine.Key, m engine.Meta) {
-		if typeOf(m) != record.String {
+		if typeOf(&m) != record.String {
 			k.Name = append([]byte(nil), k.Name...)
 			keys = append(keys, k)
 		}

@@ -74,7 +74,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 	paged := len(t.pages.all) > 0
 	for i := range t.vals {
 		t.save(i, &e.Old[i], &e.New[i])
-		paged = paged || hasPages(e.Old[i].Meta) || hasPages(e.New[i].Meta)
+		paged = paged || hasPages(&e.Old[i].Meta) || hasPages(&e.New[i].Meta)
 	}
 	if paged && !t.savePages(e) || t.journal != nil && !t.journal.end(t) {
 		t.fail()
@@ -86,7 +86,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 // everything in the vector of such an entry.
 func needsValues(old []engine.Entry) bool {
 	for i := range old {
-		if old[i].Found && hashOf(old[i].Meta) != 0 {
+		if old[i].Found && hashOf(&old[i].Meta) != 0 {
 			return true
 		}
 	}
@@ -106,15 +106,14 @@ func (t *Txn) load(i int, old *engine.Entry) {
 	v := &t.vals[i]
 	*v = val{}
 	if old.Found {
-		v.expireAt = shownOf(old.Meta)
-		v.found, v.kind = !absentAt(v.expireAt, t.now), typeOf(old.Meta)
+		v.expireAt = shownOf(&old.Meta)
+		v.found, v.kind = !absentAt(v.expireAt, t.now), typeOf(&old.Meta)
 	}
 	if !v.found {
 		t.expired = t.expired || v.expireAt > 0
-		v.expireAt = 0
-		v.version = absent + t.store.versionOfMissing(&t.eng.Keys[i]).Load()
+		v.expireAt, v.version = 0, absent
 	}
-	if t.eng.Mode != engine.MetaOnly && (v.found || old.Found && hashOf(old.Meta) != 0) {
+	if t.eng.Mode != engine.MetaOnly && (v.found || old.Found && hashOf(&old.Meta) != 0) {
 		t.decode(v, old)
 		if t.journal != nil { // versions must grow even if the previous leader's clock was ahead
 			v.floor = record.HLC(v.version)
@@ -132,16 +131,14 @@ func (t *Txn) decode(v *val, old *engine.Entry) {
 		v.name, v.next = collection.NameOf(c.Body)
 		return
 	}
-	if t.eng.Parts && hashOf(old.Meta) == 0 && t.parts.open(v, old) {
+	if t.eng.Parts && hashOf(&old.Meta) == 0 && t.parts.open(v, old) {
 		return
 	}
-	if hashOf(old.Meta) == 0 {
-		r, err := record.Decode(old.Value)
-		if err == nil {
-			err = r.Verify()
+	if hashOf(&old.Meta) == 0 {
+		var r record.Record
+		if v.corrupt = r.Decode(old.Value) != nil; !v.corrupt {
+			v.data, v.version, v.corrupt = r.Value, uint64(r.Dot.HLC), r.Verify() != nil
 		}
-		v.corrupt = err != nil
-		v.data, v.version = r.Value, uint64(r.Dot.HLC)
 		return
 	}
 	err := t.versioned.Decode(old.Value)
@@ -149,7 +146,7 @@ func (t *Txn) decode(v *val, old *engine.Entry) {
 	if !v.found {
 		return
 	}
-	v.version = hashOf(old.Meta) &^ absent
+	v.version = hashOf(&old.Meta) &^ absent
 	w := t.versioned.Winner(t.now)
 	if w != nil {
 		v.data, v.expireAt = w.Value, w.ExpireAt
@@ -165,9 +162,8 @@ const absent = 1 << 63
 func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 	v, s, k := &t.vals[i], t.store, &t.eng.Keys[i]
 	if old.Found {
-		v.before = s.stateOf(k, &old.Meta)
+		s.setState(&v.before, k, &old.Meta)
 	}
-	v.after = v.before
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
 	switch {
 	case v.found && v.changed:
@@ -176,9 +172,8 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 		} else if !old.Found || lapsed {
 			c.Use = s.policy.Load().Fresh(t.now)
 		}
-	case v.found || !old.Found || v.before.shown < 0:
-		return // nothing has changed, or nothing was visible
-	case !v.changed && (!lapsed || s.replicated || t.keeping):
+	case v.found, !old.Found, v.before.shown < 0, !v.changed && (!lapsed || s.replicated || t.keeping):
+		v.after = v.before // nothing has changed, or nothing was visible
 		return
 	default:
 		c.Action = engine.Delete // also removes an expired entry
@@ -203,15 +198,13 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 		t.eng.Upgrade()
 		x := record.Collection{Type: v.kind, HLC: s.clock.After(v.floor, t.now), ExpireAt: v.expireAt}
 		t.heads = record.AppendCollectionHead(t.heads, &x)
-		c.Action, c.Meta, c.Head, c.Body = engine.Put, metaOf(v.expireAt, typeNumber(v.kind, v.data)), t.heads[from:], v.data
-		v.after = s.stateOf(k, &c.Meta)
+		c.Action, c.Head, c.Body = engine.Put, t.heads[from:], v.data
+		setMeta(&c.Meta, v.expireAt, typeNumber(v.kind, v.data))
+		s.setState(&v.after, k, &c.Meta)
 		return
 	}
-	r := record.Record{
-		Type:     record.String,
-		Dot:      record.Dot{Actor: s.Actor(), HLC: s.clock.After(v.floor, t.now)},
-		ExpireAt: v.expireAt,
-	}
+	var r record.Record
+	r.Dot.Actor, r.Dot.HLC, r.ExpireAt = s.Actor(), s.clock.After(v.floor, t.now), v.expireAt
 	p := &t.parts
 	if p.edited {
 		r.CRC = record.EditedChecksum(v.data, p.crc, p.at, p.part)
@@ -223,11 +216,12 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 	if s.replicated {
 		hash = record.Vector{r.Dot}.Hash()
 	}
-	c.Action, c.Meta, c.Head, c.Body = engine.Put, metaOf(v.expireAt, hash), t.heads[from:], v.data
+	c.Action, c.Head, c.Body = engine.Put, t.heads[from:], v.data
+	setMeta(&c.Meta, v.expireAt, hash)
 	if p.edited {
 		c.Action, c.Body, c.At = engine.Edit, p.part, len(c.Head)+p.at
 	}
-	v.after = s.stateOf(k, &c.Meta)
+	s.setState(&v.after, k, &c.Meta)
 }
 
 // fail reverts the counters after the engine has rejected the changes.

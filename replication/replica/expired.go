@@ -19,7 +19,7 @@ func (t *Txn) Lapsed(i int) bool {
 
 // lapsed reports whether an entry shows a value that has expired.
 func lapsed(old *engine.Entry, now int64) bool {
-	at := shownOf(old.Meta)
+	at := shownOf(&old.Meta)
 	return old.Found && at > 0 && at <= now
 }
 

@@ -58,7 +58,7 @@ type loader struct{ store *Store }
 
 func (l loader) Visit(k engine.Key, e engine.Entry) bool {
 	l.store.entryChanged(&k, entryState{}, l.store.stateOf(&k, &e.Meta))
-	if due := l.store.dueOf(e.Meta); due != never {
+	if due := l.store.dueOf(&e.Meta); due != never {
 		l.store.dueBy(regionOf(&k), due)
 	}
 	return true

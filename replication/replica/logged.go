@@ -190,7 +190,7 @@ func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
 	case space == claimSpace:
 		return int64(binary.LittleEndian.Uint64(m[:])) + l.life
 	case space == loggedSpace || space < Databases:
-		return l.store.dueAt(shownOf(m))
+		return l.store.dueAt(shownOf(&m))
 	}
 	return never
 }

@@ -123,7 +123,7 @@ func (l *Logged) settled(e *engine.Txn, k engine.Key, value *engine.Entry, now i
 	if !ok || claim.Meta[8] != 0 || !value.Found && !(claim.Found && l.trusts(claim.Meta, now)) {
 		return false, ok
 	}
-	if patient || value.Found && typeOf(value.Meta) != record.String {
+	if patient || value.Found && typeOf(&value.Meta) != record.String {
 		return true, true
 	}
 	w, ok := l.beside(e, k, now)
@@ -150,7 +150,7 @@ func (l *Logged) peek(e *engine.Txn, k engine.Key, space uint8) (_ engine.Entry,
 // beside returns the plain record of a logged key if it shows a value, or else nil.
 func (l *Logged) beside(e *engine.Txn, k engine.Key, now int64) (_ *record.Versioned, ok bool) {
 	plain, ok := l.peek(e, k, 0)
-	if !ok || !plain.Found || absentAt(shownOf(plain.Meta), now) {
+	if !ok || !plain.Found || absentAt(shownOf(&plain.Meta), now) {
 		return nil, ok
 	}
 	w, err := record.DecodeVersioned(plain.Value)

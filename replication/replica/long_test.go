@@ -83,7 +83,7 @@ func TestMetaTellsAll(t *testing.T) {
 			w, _ = w.PutContext(nil, record.Dot{Actor: 99, HLC: 99}, record.NewValue(nil, at.Draw(t, "its expiry")), 2)
 		}
 		now := rapid.Int64Range(1, 1<<43).Draw(t, "now")
-		shown, siblings, long := decodeMeta(s.metaBy(&w, now))
+		shown, siblings, long := decodeMeta(new(s.metaBy(&w, now)))
 		if want := min(max(shownBy(&w, now), 1-longBit), longBit-2); shown != want || siblings != (len(w.Values) > 1) || long != (w.Spent() > 2) {
 			t.Fatalf("%d (want %d), siblings %v, long %v: %+v", shown, want, siblings, long, w)
 		}
@@ -101,7 +101,7 @@ func TestMetasFromBeforeLong(t *testing.T) {
 			}
 			binary.LittleEndian.PutUint64(m[:], uint64(raw))
 			m[15] = 1 // a hash
-			if shown, siblings, long := decodeMeta(m); shown != want || siblings != several || long {
+			if shown, siblings, long := decodeMeta(&m); shown != want || siblings != several || long {
 				t.Errorf("%d, siblings %v: read as %d, %v, long %v", want, several, shown, siblings, long)
 			}
 		}

@@ -25,8 +25,8 @@ func (t *Txn) Look(of engine.Key) (kind record.Type, data []byte, found, ok bool
 		if !ok {
 			return 0, nil, false, false
 		}
-		if e.Found && !absentAt(shownOf(e.Meta), t.now) {
-			v.found, v.kind = true, typeOf(e.Meta)
+		if e.Found && !absentAt(shownOf(&e.Meta), t.now) {
+			v.found, v.kind = true, typeOf(&e.Meta)
 			t.decode(&v, &e)
 		}
 	}

@@ -43,12 +43,18 @@ const (
 )
 
 func metaOf(shown int64, hash uint64) (m engine.Meta) {
+	setMeta(&m, shown, hash)
+	return m
+}
+
+// setMeta is metaOf without a copy. The processor stalls if it copies 16 bytes that it has just written in halves. That
+// is also why the functions here take pointers.
+func setMeta(m *engine.Meta, shown int64, hash uint64) {
 	if hash >= hashes {
 		shown = min(max(shown, 1-longBit), longBit-2)
 	}
 	binary.LittleEndian.PutUint64(m[:], uint64(shown))
 	binary.LittleEndian.PutUint64(m[8:], hash)
-	return m
 }
 
 // metaBy returns the meta of a record at now.
@@ -58,7 +64,7 @@ func (s *Store) metaBy(w *record.Versioned, now int64) engine.Meta {
 	for i := range w.Values {
 		n += int(one(!w.Values[i].Cut))
 	}
-	if n > 1 && hashOf(m) != 0 {
+	if n > 1 && hashOf(&m) != 0 {
 		m[7] ^= siblingsBit >> 56
 	}
 	if len(w.Vector) > s.mostSpent && w.Spent() > s.mostSpent {
@@ -68,7 +74,7 @@ func (s *Store) metaBy(w *record.Versioned, now int64) engine.Meta {
 }
 
 // decodeMeta returns what the meta of an entry says besides the hash.
-func decodeMeta(m engine.Meta) (shown int64, siblings, long bool) {
+func decodeMeta(m *engine.Meta) (shown int64, siblings, long bool) {
 	shown = int64(binary.LittleEndian.Uint64(m[:]))
 	if hashOf(m) == 0 {
 		return shown, false, false
@@ -82,13 +88,13 @@ func decodeMeta(m engine.Meta) (shown int64, siblings, long bool) {
 	return shown, siblings, long
 }
 
-func shownOf(m engine.Meta) int64 {
+func shownOf(m *engine.Meta) int64 {
 	shown, _, _ := decodeMeta(m)
 	return shown
 }
 
 // toReap reports whether reaping should process an entry.
-func toReap(m engine.Meta) bool {
+func toReap(m *engine.Meta) bool {
 	shown, _, long := decodeMeta(m)
 	return (shown == nothing || long) && hashOf(m) != 0
 }
@@ -96,7 +102,7 @@ func toReap(m engine.Meta) bool {
 // hashes is the lowest number that is a hash.
 const hashes = 256
 
-func hashOf(m engine.Meta) uint64 {
+func hashOf(m *engine.Meta) uint64 {
 	if h := binary.LittleEndian.Uint64(m[8:]); h >= hashes {
 		return h
 	}
@@ -104,7 +110,7 @@ func hashOf(m engine.Meta) uint64 {
 }
 
 // typeOf returns the type of an entry's value. Replicated records contain strings.
-func typeOf(m engine.Meta) record.Type {
+func typeOf(m *engine.Meta) record.Type {
 	if hashOf(m) != 0 {
 		return record.String
 	}
@@ -153,7 +159,7 @@ func (s *Store) dueAt(shown int64) int64 {
 
 // dueOf is dueAt for an entry. An entry written by a standalone node has no hash and is not part of
 // the digest. So the sweep must process it at once, to add the hash.
-func (s *Store) dueOf(m engine.Meta) int64 {
+func (s *Store) dueOf(m *engine.Meta) int64 {
 	if s.replicated && hashOf(m) == 0 {
 		return 0
 	}
@@ -173,19 +179,16 @@ type entryState struct {
 // computed again without values. A record without a hash does not count in the digest until the
 // sweep has written it again.
 func (s *Store) stateOf(k *engine.Key, m *engine.Meta) (f entryState) {
-	if !s.replicated && binary.LittleEndian.Uint64(m[8:]) < hashes {
-		f.shown = int64(binary.LittleEndian.Uint64(m[:]))
-		return f
-	}
-	return s.replicatedState(k, *m)
+	s.setState(&f, k, m)
+	return f
 }
 
-func (s *Store) replicatedState(k *engine.Key, m engine.Meta) (f entryState) {
+// setState is stateOf without a copy.
+func (s *Store) setState(f *entryState, k *engine.Key, m *engine.Meta) {
 	f.shown, f.siblings, f.long = decodeMeta(m)
-	if s.replicated {
+	if f.part = 0; s.replicated {
 		f.part = partOf(k, hashOf(m))
 	}
-	return f
 }
 
 // partOf returns the contribution of a record to the digest of its slot.

@@ -55,7 +55,7 @@ func (l *lister) Visit(k engine.Key, e engine.Entry) bool {
 	if l.end != 0 && k.Hash >= l.end || l.full(&k, len(l.page) >= l.most) {
 		return false
 	}
-	hash := hashOf(e.Meta)
+	hash := hashOf(&e.Meta)
 	if l.store.damaged.has(&k) {
 		hash = 0
 	}

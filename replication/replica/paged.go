@@ -42,7 +42,7 @@ func (id pageID) setKey(k *engine.Key, b []byte) []byte {
 // pagesFlag is added to the type in an entry's meta if the value has pages outside of its record.
 const pagesFlag = 0x80
 
-func hasPages(m engine.Meta) bool { return hashOf(m) == 0 && m[8]&pagesFlag != 0 }
+func hasPages(m *engine.Meta) bool { return hashOf(m) == 0 && m[8]&pagesFlag != 0 }
 
 // HasPages reports whether a value has pages outside of its record.
 func HasPages(kind record.Type, body []byte) bool {
@@ -242,11 +242,11 @@ func (t *Txn) removedPages(e *engine.Txn) (names map[uint64]uint64, ok bool) {
 	kept := buffer[:0]
 	for i := range t.vals {
 		c, name, next := &e.New[i], uint64(0), uint64(0)
-		had := e.Old[i].Found && hasPages(e.Old[i].Meta)
-		if c.Action == engine.Keep || !had && !hasPages(c.Meta) {
+		had := e.Old[i].Found && hasPages(&e.Old[i].Meta)
+		if c.Action == engine.Keep || !had && !hasPages(&c.Meta) {
 			continue
 		}
-		if hasPages(c.Meta) {
+		if hasPages(&c.Meta) {
 			name, next = collection.NameOf(c.Body)
 			kept = append(kept, name)
 		}

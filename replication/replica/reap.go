@@ -10,14 +10,14 @@ import "github.com/rldb/rldb/engine"
 
 // Dead reports whether key i's record is dead, and not known to be damaged. It needs no value.
 func (r *Records) Dead(i int) bool {
-	return r.ToReap(i) && shownOf(r.eng.Old[i].Meta) == nothing
+	return r.ToReap(i) && shownOf(&r.eng.Old[i].Meta) == nothing
 }
 
 // ToReap reports whether key i's record is dead or long, and not known to be damaged. It needs no
 // value.
 func (r *Records) ToReap(i int) bool {
 	old := &r.eng.Old[i]
-	return old.Found && toReap(old.Meta) && !r.store.damaged.has(&r.eng.Keys[i])
+	return old.Found && toReap(&old.Meta) && !r.store.damaged.has(&r.eng.Keys[i])
 }
 
 // Found reports whether key i has a record, even a damaged one.
@@ -53,8 +53,8 @@ func (l *reapLister) Visit(k engine.Key, e engine.Entry) bool {
 	if l.full(&k, l.seen >= reapPage || len(l.page) >= l.most) {
 		return false
 	}
-	if toReap(e.Meta) && !l.store.damaged.has(&k) {
-		l.list(k, hashOf(e.Meta))
+	if toReap(&e.Meta) && !l.store.damaged.has(&k) {
+		l.list(k, hashOf(&e.Meta))
 	}
 	return true
 }

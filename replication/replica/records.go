@@ -94,7 +94,7 @@ func (r *Records) Hash(i int) uint64 {
 	if !old.Found || r.recs[i].state == unreadable || r.store.damaged.has(&r.eng.Keys[i]) {
 		return 0
 	}
-	if h := hashOf(old.Meta); h != 0 {
+	if h := hashOf(&old.Meta); h != 0 {
 		return h
 	}
 	if _, err := r.Versioned(i); err != nil {
@@ -118,7 +118,7 @@ func (r *Records) Versioned(i int) (*record.Versioned, error) {
 			r.damage(i)
 			return nil, fmt.Errorf("%w: the record of a key in slot %d: %w", engine.ErrCorrupt, r.eng.Keys[i].Slot, err)
 		}
-		x.state, x.hash = read, hashOf(old.Meta)
+		x.state, x.hash = read, hashOf(&old.Meta)
 		if x.hash == 0 {
 			x.hash = x.versioned.Vector.Hash()
 		}
@@ -136,7 +136,7 @@ func (r *Records) Lost(i int) uint64 {
 	if r.recs[i].state != unreadable {
 		return 0
 	}
-	return hashOf(r.eng.Old[i].Meta)
+	return hashOf(&r.eng.Old[i].Meta)
 }
 
 // Logged reports whether key i is logged here. Then its record may not be what clients must see.

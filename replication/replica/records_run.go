@@ -148,7 +148,7 @@ func (r *Records) Decide(e *engine.Txn) {
 // unhashed reports whether the meta of an entry lacks the hash.
 func unhashed(old []engine.Entry) bool {
 	for i := range old {
-		if old[i].Found && hashOf(old[i].Meta) == 0 {
+		if old[i].Found && hashOf(&old[i].Meta) == 0 {
 			return true
 		}
 	}

@@ -131,7 +131,7 @@ func (x *Sampler) Visit(k engine.Key, e engine.Entry) bool {
 	if k.Hash >= x.below {
 		return false
 	}
-	s, shown := x.store, shownOf(e.Meta)
+	s, shown := x.store, shownOf(&e.Meta)
 	counts := !absentAt(shown, x.now)
 	if expired := max(shown, -shown); !counts && s.replicated && shown != nothing && expired <= x.now {
 		counts, shown = true, expired

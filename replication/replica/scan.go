@@ -159,9 +159,9 @@ func (v *visitor) Visit(k engine.Key, e engine.Entry) bool {
 	if v.more || v.paused {
 		return false
 	}
-	if !absentAt(shownOf(e.Meta), v.now) {
+	if !absentAt(shownOf(&e.Meta), v.now) {
 		v.seen++
-		v.visit(k.Name, typeOf(e.Meta))
+		v.visit(k.Name, typeOf(&e.Meta))
 	} else {
 		v.passed++
 	}

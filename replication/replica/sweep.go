@@ -182,7 +182,7 @@ func (p *page) Visit(k engine.Key, e engine.Entry) bool {
 	if p.full(&k, p.seen >= sweepPage) {
 		return false
 	}
-	if at := p.store.dueOf(e.Meta); at <= p.now {
+	if at := p.store.dueOf(&e.Meta); at <= p.now {
 		p.names.Write(k.Name)
 		p.ends = append(p.ends, p.names.Len())
 		p.found = append(p.found, engine.Key{Slot: k.Slot, Space: k.Space, Hash: k.Hash})

@@ -145,7 +145,9 @@ type tally struct {
 
 // count adds the change of a key to the counters.
 func (s *Store) count(k *engine.Key, t *tally, now int64) {
-	s.entryChanged(k, t.before, t.after)
+	if t.before != t.after {
+		s.entryChanged(k, t.before, t.after)
+	}
 	if t.expired = t.before.shown > 0 && t.before.shown <= now; t.expired {
 		s.expired.Add(1)
 	}

@@ -78,7 +78,8 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.step, t.now, t.stage = step, now, plain
 	t.arena, t.scratch, t.expired, t.changes, t.rerun = t.arena[:0], 0, false, 0, false
 	t.frees, t.swapped, t.journal = false, false, nil
-	t.left, t.deciding, t.eng.Parts, t.parts = false, false, false, parts{}
+	t.left, t.deciding, t.eng.Parts = false, false, false
+	t.parts = parts{} // an assignment of several values would copy it
 	t.pool.Reset()
 }
 
@@ -89,7 +90,9 @@ func (t *Txn) ResetFor(k *engine.Key, s *Store, mode engine.Mode, now int64, ste
 		t.Key(*k)
 		return
 	}
-	t.eng.Keys = append(t.eng.Keys, *k)
+	t.eng.Keys = append(t.eng.Keys, engine.Key{})
+	to := &t.eng.Keys[0]
+	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
 }
 
 // resetRemoval prepares the transaction for removing entries that a scan or another transaction has
@@ -157,7 +160,12 @@ func (t *Txn) ExpireAt(i int) int64 { return t.vals[i].expireAt }
 
 // Version returns a number that changes whenever key i changes, including its creation and removal. It
 // may be the same again after databases were swapped twice.
-func (t *Txn) Version(i int) uint64 { return t.vals[i].version }
+func (t *Txn) Version(i int) uint64 {
+	if v := t.vals[i].version; v != absent {
+		return v
+	}
+	return absent + t.store.versionOfMissing(&t.eng.Keys[i]).Load() // only here, because it is rarely in a cache
+}
 
 // Set sets the value of key i. data must not change until the transaction has ended. It may be the
 // result of Get(i) or a part of it, but not the result of Get for another key: copy that with
