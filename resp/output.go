@@ -17,6 +17,7 @@ type Later struct {
 	untilClosed bool // see UntilClosed
 	toTheEnd    bool // see ToTheEnd
 	then        func() bool
+	first       [80]byte // the first memory of w
 }
 
 // Later returns a Later for the reply to the current command. With hold, the session executes no
@@ -123,16 +124,29 @@ func (s *Session) flush() {
 // sendable returns the replies of this turn if they are few, and if flush would write them and nothing before
 // them. The caller may write them instead, and then calls sent.
 func (s *Session) sendable() []byte {
-	if s.broken || s.killed.Load() || !s.open() || len(s.laters) > 0 || s.out.size > 0 || len(s.w.buf) > flushAt {
+	if s.broken || s.killed.Load() || !s.open() || s.out.size > 0 || len(s.w.buf)+s.promised > flushAt {
 		return nil
 	}
-	return s.w.buf
+	if len(s.laters) == 0 {
+		return s.w.buf
+	}
+	if s.compose(); s.broken || s.out.size == 0 {
+		return nil
+	}
+	return s.out.chunks[0]
 }
 
 // sent removes the first n bytes of the replies that sendable has returned.
 func (s *Session) sent(n int) {
 	s.srv.netOut.Add(int64(n))
-	s.w.buf = s.w.buf[:copy(s.w.buf, s.w.buf[n:])]
+	if s.out.size == 0 {
+		s.w.buf = s.w.buf[:copy(s.w.buf, s.w.buf[n:])]
+		return
+	}
+	_, _ = s.out.write(func([]byte) (written int, _ error) {
+		written, n = n, 0
+		return written, nil
+	}, s.tr.giveBack)
 }
 
 // writeDirect writes the replies of this turn from the buffer where they were encoded. What the

@@ -35,14 +35,18 @@ func (w *window) later() *Later {
 		w.spare = w.spare[:n-1]
 		return l
 	}
-	return new(Later)
+	l := new(Later)
+	l.w.buf = l.first[:0]
+	return l
 }
 
 // kept takes back a Later whose reply has been moved to the output. Nothing may refer to it any
 // more.
 func (w *window) kept(l *Later) {
 	if len(w.spare) < keepLaters && cap(l.w.buf) <= keepReply {
-		*l = Later{w: Writer{buf: l.w.buf[:0]}}
+		buf := l.w.buf[:0]
+		*l = Later{}
+		l.w.buf = buf
 		w.spare = append(w.spare, l)
 	}
 }
