@@ -135,6 +135,7 @@ func (n *node) openStore(cfg *conf.Config, eng engine.Engine) {
 	// The actor names this process in the dots of its writes. Each start has another, so no dot is minted twice.
 	n.store = replica.Open(replica.Options{
 		Engine: eng, Time: n.time, Clock: hybrid, Actor: rand.Uint64(), Replicated: cfg.Cluster, Log: n.log,
+		Volatile: !cfg.Durable(),
 	})
 }
 

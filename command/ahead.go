@@ -85,6 +85,11 @@ func (w *worker) prefetch() {
 		}
 	}
 	if len(a.reads)+len(a.keys) > 1 {
+		if copies := w.srv.coordinator; copies != nil {
+			if w.prefetchSpare(a.ready - a.next); a.hints[a.next].mode == replica.Write {
+				copies.Prefetch(a.reads)
+			}
+		}
 		w.srv.store.Prefetch(a.reads, replica.Read)
 		w.srv.store.Prefetch(a.keys, replica.MetaOnly)
 	}

@@ -110,7 +110,7 @@ func (w *waits) startPolling() {
 // startInCluster starts the command of the waker's client.
 func (k *waker) startInCluster() {
 	c := &k.call
-	k.request = c.inCluster(k, k, c.row.flags)
+	c.inCluster(&k.request, k, k, c.row.flags)
 	k.srv.inFlight.Add(1)
 	k.srv.coordinator.Start(&k.request)
 }

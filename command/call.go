@@ -49,6 +49,7 @@ type call struct {
 	mark     int      // where the reply of a handler on keys starts
 	stopped  bool     // by stop
 	joined   bool     // runs together with others: see joined
+	bundle   *bundle  // nil unless it stands for several commands
 	versions []watch  // the versions that WATCH has read
 	blocked  *waiting // the command has called wait
 	missed   []place  // what it has missed by waits of runs that do not count

@@ -11,6 +11,7 @@ import (
 // happen on any goroutine, even before the call returns.
 type Copies interface {
 	Start(x *coordinator.Call)
+	Prefetch(keys []engine.Key)
 	records
 	Clear(slots *replica.SlotSet) (int64, error)
 	ClearDatabase(d uint8) (int64, error)

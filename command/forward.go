@@ -116,6 +116,7 @@ const (
 	forOne      = iota // a command on keys
 	forWoken           // the command of a blocked client, again
 	forExec            // a segment of a transaction
+	forBundle          // the commands of a bundle
 	forDatabase        // a command on all keys of a database
 )
 
@@ -146,22 +147,25 @@ func (s *Server) putCommand(l *letter, r *row, args [][]byte) {
 	l.putWord([]byte(text))
 }
 
-// inCluster returns the request for a transaction in a cluster. has are the flags of its commands.
-func (c *call) inCluster(step replica.Step, command coordinator.Command, has flag) coordinator.Call {
-	x := coordinator.Call{
-		Txn: c.txn, Step: step, Command: command, Quorum: c.cl.quorum,
-		Collections: has&typed != 0, Looks: has&(blocking|noMandatoryKeys|watches) != 0,
-		Anywhere: c.srv.Settings().Forward || c.txn.Len() > 0 && c.txn.KeyAt(0).Space != 0,
-	}
+// inCluster sets the request for a transaction in a cluster. has are the flags of its commands.
+func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordinator.Command, has flag) {
+	*x = coordinator.Call{}
+	x.Txn, x.Step, x.Command, x.Quorum = c.txn, step, command, c.cl.quorum
+	x.Collections, x.Looks = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0
+	x.Anywhere = c.srv.Settings().Forward || c.txn.Len() > 0 && c.txn.KeyAt(0).Space != 0
 	if c.txn.Writes() {
 		x.Written = c.cl.writes()
 	}
-	return x
 }
 
 // Words implements coordinator.Command.
 func (x *started) Words() [][]byte {
 	c := &x.call
+	if c.bundle != nil {
+		l := c.request(forBundle, c.database)
+		c.bundle.put(l)
+		return l.sealed()
+	}
 	l := c.request(forOne, c.database)
 	c.srv.putCommand(l, c.row, c.args)
 	return l.sealed()
@@ -191,6 +195,9 @@ func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
 	for i := range l.upTo(len(c.keys)) {
 		k := c.txn.KeyAt(c.keys[i])
 		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, l.number()})
+	}
+	if c.bundle != nil {
+		c.bundle.takeResults(l, c.w.Len())
 	}
 	if waits = l.flag(); waits {
 		f.kind, f.timeout, f.first = record.Type(l.number()), time.Duration(l.number()), l.upTo(len(c.keys))

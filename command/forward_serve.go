@@ -37,7 +37,7 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 		done(nil, 0, err)
 		return
 	}
-	c, has := x.call, x.call.row.flags
+	c, has := x.call, x.call.flags()
 	switch x.from, x.done = b.From, done; x.kind {
 	case forExec:
 		x.exec.claim(x.exec.part)
@@ -48,7 +48,7 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	default:
 		c.claim()
 	}
-	x.request = c.inCluster(x, nil, has)
+	c.inCluster(&x.request, x, nil, has)
 	x.request.Batch, x.request.Written = b, nil
 	x.request.Overwrite = x.kind == forOne && c.row.isOverwrite(c.args)
 	s.coordinator.Start(&x.request)
@@ -74,6 +74,9 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	switch x.kind {
 	case forExec:
 		x.readExec(&l)
+	case forBundle:
+		c.bundle = s.readBundle(&l)
+		c.row, c.args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
 	case forWoken:
 		x.woken = woken{key: l.upTo(math.MaxInt32), kind: record.Type(l.number()), gone: string(l.word())}
 		c.woken = &x.woken
@@ -85,15 +88,22 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	return x, l.end()
 }
 
+// rowOf returns the row of a command, or nil if it is malformed.
+func (s *Server) rowOf(args [][]byte) *row {
+	if len(args) == 0 {
+		return nil
+	}
+	if r, known := s.table.lookup(args); r != nil && known && r.arityOK(len(args)) {
+		return r
+	}
+	return nil
+}
+
 // readCommand reads what putCommand has written.
 func (x *served) readCommand(l *letter) (*row, [][]byte) {
 	srv, args, text := x.call.srv, l.someWords(), l.word()
-	var r *row
-	known := len(args) > 0
-	if known {
-		r, known = srv.table.lookup(args)
-	}
-	if r == nil || !known || !r.arityOK(len(args)) {
+	r := srv.rowOf(args)
+	if r == nil {
 		l.bad = true
 		return srv.table.byName["ping"], ping
 	}
@@ -133,7 +143,7 @@ func (x *served) readExec(l *letter) {
 func (x *served) Decide(t *replica.Txn) {
 	c := x.call
 	switch x.waits = nil; x.kind {
-	case forOne:
+	case forOne, forBundle:
 		c.decideAlone(t)
 	case forExec:
 		x.exec.Decide(t)
@@ -201,6 +211,9 @@ func (x *served) result(added []place) [][]byte {
 	l.put(bit(c.failed), int(c.hits), int(c.misses), len(c.versions))
 	for _, v := range c.versions {
 		l.putNumber(v.version)
+	}
+	if c.bundle != nil {
+		c.bundle.putResults(l)
 	}
 	if l.put(bit(x.waits != nil)); x.waits != nil {
 		l.put(int(x.waits.kind), int(x.waits.timeout), x.waits.first)

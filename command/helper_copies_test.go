@@ -230,4 +230,5 @@ func gate(n int) func(*coordinator.Call) {
 
 func (*fakeCopies) ClearDatabase(uint8) (int64, error)          { return 0, nil }
 func (*fakeCopies) Evict(_ []engine.Key, done func(int, error)) { done(0, nil) }
+func (*fakeCopies) Prefetch([]engine.Key)                       {}
 func (*fakeCopies) Logs() bool                                  { return false }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/rldb/rldb/replication/replica"
@@ -69,6 +70,8 @@ const (
 	firstReply    = 2 << 20 // before the size of a reply is known
 )
 
+func (f *inflight) expectedReply() int { return cmp.Or(f.reply, firstReply) }
+
 // overwrites reports whether a command is an overwrite that Copies executes.
 func (s *Server) overwrites(r *row, args [][]byte) bool {
 	return s.coordinator != nil && r.isOverwrite(args)
@@ -87,7 +90,7 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	}
 	follows := kind == reading && t.Len() == 1
 	for i := range t.Len() {
-		if hash := t.KeyAt(i).Hash; f.conflicts(hash, kind, overwrite, follows) {
+		if hash, _ := t.HashAt(i); f.conflicts(hash, kind, overwrite, follows) {
 			return hash, true
 		}
 	}
@@ -127,13 +130,10 @@ func (f *inflight) lastRead(hash uint64) *started {
 // command instead.
 func (cl *client) admit(x *started) bool {
 	f, c := &cl.inflight, &x.call
-	if f.reply == 0 {
-		f.reply = firstReply
-	}
 	n, kind := c.txn.Len(), c.srv.overlapOf(c.row)
 	x.own = n
 	if kind == noOverlap || n == 0 || len(f.keys)+n > maxInflight || wordBytes(c.args) > maxArgBytes || c.row.large(c.args) ||
-		(len(f.keys)+n)*f.reply > maxReplyBytes && !c.row.isOverwrite(c.args) {
+		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.args) {
 		return false
 	}
 	f.kind = kind
@@ -151,7 +151,7 @@ func (cl *client) complete(x *started) {
 			f.keys = slices.Delete(f.keys, at, at+1)
 		}
 	}
-	f.reply = max(x.call.w.Len(), f.reply/2, 1)
+	f.reply = max(x.call.w.Len(), f.expectedReply()/2, 1)
 	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false, false)) {
 		f.queued = false
 		cl.s.Resume()

@@ -140,7 +140,7 @@ func (j *joined) Decide(t *replica.Txn) {
 	if c.failed {
 		return
 	}
-	if j.handle(t); !c.failed && len(c.opened) > 0 {
+	if j.handle(); !c.failed && len(c.opened) > 0 {
 		c.store()
 	}
 	if c.failed {
@@ -149,7 +149,7 @@ func (j *joined) Decide(t *replica.Txn) {
 }
 
 // handle runs the handlers until one fails, or until the transaction is large.
-func (j *joined) handle(t *replica.Txn) {
+func (j *joined) handle() {
 	c := j.call
 	defer c.recover()
 	for i := range j.cmds {
@@ -163,24 +163,39 @@ func (j *joined) handle(t *replica.Txn) {
 		if j.ran++; c.w.Len()-c.from >= mostReplied {
 			return
 		}
-		// If the key is gone with its expiry, the next command may create another one.
-		if o := c.opened; len(o) > 0 && (isMissing(o[0].kind, o[0].value) && o[0].value.Changed() || t.Collections().Full()) {
+		if c.mustStore() {
 			return
 		}
 	}
 }
 
+// mustStore reports whether the open collection must be stored before the next command. If its key is gone with its
+// expiry, that command may create another one.
+func (c *call) mustStore() bool {
+	o := c.opened
+	return len(o) > 0 && (isMissing(o[0].kind, o[0].value) && o[0].value.Changed() || c.txn.Collections().Full())
+}
+
+// expecter is a collection that can be told which members it will be asked for.
+type expecter interface{ Expect(members [][]byte) }
+
+// appendMember appends the member that a command names, if it does.
+func (r *row) appendMember(to, args [][]byte) [][]byte {
+	if r.member == 0 {
+		return to
+	}
+	return append(to, args[(r.member+len(args))%len(args)])
+}
+
 // expect tells a collection which members the commands from the i-th on will use, so that it waits for the
 // memory of all of them at once.
 func (j *joined) expect(o opened, i int) {
-	v, ok := o.value.(interface{ Expect(members [][]byte) })
+	v, ok := o.value.(expecter)
 	if !ok {
 		return
 	}
 	for end := min(i+prefetchKeys, len(j.cmds)); i < end; i++ {
-		if at, args := j.hints[i].row.member, j.cmds[i]; at != 0 {
-			j.members = append(j.members, args[(at+len(args))%len(args)])
-		}
+		j.members = j.hints[i].row.appendMember(j.members, j.cmds[i])
 	}
 	members := j.members
 	j.members = j.members[:0]

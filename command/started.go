@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -36,6 +37,31 @@ type started struct {
 	arrival   uint64                  // number of the session's input that contained the command
 	shares    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
+	bundle    *bundle                 // memory for that of the call; may be nil
+
+	// The first memory of buf, args and keys, and of the open collections.
+	few struct {
+		bytes  [128]byte
+		words  [4][]byte
+		keys   [1]int
+		opened [1]opened
+	}
+}
+
+// spare is a started command that can be reused. Its transaction can be prefetched without a look at it.
+type spare struct {
+	x   *started
+	txn *replica.Txn
+}
+
+// prefetchSpare loads the memory for the next n commands that will be started. It was last used a round trip ago.
+func (w *worker) prefetchSpare(n int) {
+	var lines [2 * prefetch.Items]prefetch.Lines
+	some := w.spare[max(len(w.spare)-min(n, prefetch.Items), 0):]
+	for i, s := range some {
+		lines[2*i], lines[2*i+1] = prefetch.Of(s.x), prefetch.Of(s.txn)
+	}
+	prefetch.Load(lines[:2*len(some)])
 }
 
 // Bounds for the memory that is kept for reuse: commands of a worker, bytes of a command's
@@ -43,7 +69,7 @@ type started struct {
 const (
 	keepStarted = 8 * maxInflight // some clients have this many running commands with deep pipelines
 	keepArgs    = 4 << 10
-	keepWords   = 64
+	keepWords   = 128
 )
 
 // start starts a command that Store.Try refused, or that Copies must run.
@@ -60,17 +86,31 @@ func (w *worker) start(c *call) {
 		w.srv.store.Start(x.txn, x)
 		return
 	}
-	x.request = x.call.inCluster(x, x, c.row.flags)
+	if b := c.bundle; b != nil {
+		c.s.Skip(len(b.members) - 1)
+		w.ahead.next += len(b.members) - 1
+		c.cl.last.Store(b.members[len(b.members)-1].row)
+	}
+	x.call.inCluster(&x.request, x, x, x.call.flags())
 	x.request.Overwrite = c.row.isOverwrite(x.args)
 	if !x.follow(before) {
 		w.srv.coordinator.Start(&x.request)
 	}
 }
 
+// flags returns those of the call's commands.
+func (c *call) flags() flag {
+	if c.bundle != nil {
+		return c.bundle.flags()
+	}
+	return c.row.flags
+}
+
 // pendingKey returns key i as a key of a running command.
 func (x *started) pendingKey(i int) pendingKey {
 	srv, r := x.call.srv, x.call.row
-	a := pendingKey{hash: x.txn.KeyAt(i).Hash, kind: srv.overlapOf(r), overwrite: srv.overwrites(r, x.args)}
+	hash, _ := x.txn.HashAt(i)
+	a := pendingKey{hash: hash, kind: srv.overlapOf(r), overwrite: srv.overwrites(r, x.args)}
 	if srv.coordinator != nil && a.kind == reading && x.txn.Len() == 1 {
 		a.read = x
 	}
@@ -108,14 +148,19 @@ func (x *started) proceed(found coordinator.Found) {
 func (w *worker) newStarted(c *call) *started {
 	var x *started
 	if n := len(w.spare); n > 0 {
-		x, w.spare = w.spare[n-1], w.spare[:n-1]
+		x, w.spare = w.spare[n-1].x, w.spare[:n-1]
 	} else {
 		x = &started{txn: new(replica.Txn)}
-		x.ended = x.finish
+		x.ended, x.buf, x.args, x.keys = x.finish, x.few.bytes[:], x.few.words[:], x.few.keys[:]
 	}
 	x.txn, w.txn = w.txn, x.txn
-	x.call, x.startedAt, x.arrival = *c, w.now(), c.s.Arrivals()
-	x.kept, x.buf, x.args = c.keepArgs(x.buf[:0], x.args[:0])
+	x.call = *c
+	x.startedAt, x.arrival = w.now(), c.s.Arrivals()
+	if c.bundle == nil {
+		x.kept, x.buf, x.args = c.keepArgs(x.buf[:0], x.args[:0])
+	} else {
+		x.takeBundle(c.bundle)
+	}
 	x.keys = append(x.keys[:0], c.keys...)
 	if c.key.Name != nil { // its only key, whose position was already known
 		x.txn.Rename(0, x.args[c.row.first])
@@ -123,13 +168,23 @@ func (w *worker) newStarted(c *call) *started {
 	for i, p := range c.pos {
 		x.txn.Rename(x.keys[i], x.args[p])
 	}
-	x.call.args, x.call.keys, x.call.pos, x.call.txn, x.call.key = x.args, x.keys, nil, x.txn, engine.Key{}
-	x.call.opened = nil
+	x.call.args, x.call.keys, x.call.pos, x.call.txn, x.call.key.Name = x.args[:len(c.args)], x.keys, nil, x.txn, nil
+	x.call.opened = x.few.opened[:0]
 	if c.events != nil {
 		x.events, w.events = w.events, events{}
 		x.call.events = &x.events
 	}
 	return x
+}
+
+// takeBundle copies a bundle.
+func (x *started) takeBundle(b *bundle) {
+	if x.bundle == nil {
+		x.bundle = new(bundle)
+	}
+	x.buf, x.args = copyWords(x.buf[:0], x.args[:0], b.words)
+	x.bundle.members, x.bundle.words, x.call.bundle = append(x.bundle.members[:0], b.members...), x.args, x.bundle
+	clear(b.words) // they would keep an input buffer alive
 }
 
 // keepArgs makes the arguments valid until the end of a command that continues outside of the
@@ -187,9 +242,11 @@ func (c *call) decideLate(t *replica.Txn) error {
 	err := c.srv.guarded(c.row.full, func() error {
 		if c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()) {
 			c.fail(errOOM)
-			return nil
+		} else if c.bundle != nil {
+			c.bundle.decide(c, t)
+		} else {
+			c.decide(t)
 		}
-		c.decide(t)
 		return nil
 	})
 	if err != nil {
@@ -236,7 +293,11 @@ func (x *started) finish() bool {
 		c.cl.complete(x)
 	}
 	w.ended(c, 0)
-	w.executed(c, x.endedAt.Sub(x.startedAt), 0)
+	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
+		c.bundle.executed(c, took)
+	} else {
+		w.executed(c, took, 0)
+	}
 	if x.kept != nil {
 		c.s.Forget(x.kept)
 	}
@@ -254,6 +315,8 @@ func (w *worker) free(x *started) {
 		return
 	}
 	clear(x.args)
-	*x = started{txn: x.txn, buf: x.buf, args: x.args, keys: x.keys, ended: x.ended}
-	w.spare = append(w.spare, x)
+	txn, buf, args, keys, ended, b := x.txn, x.buf, x.args, x.keys, x.ended, x.bundle
+	*x = started{} // then set each field, because a literal would be built elsewhere and copied
+	x.txn, x.buf, x.args, x.keys, x.ended, x.bundle = txn, buf, args, keys, ended, b
+	w.spare = append(w.spare, spare{x, txn})
 }

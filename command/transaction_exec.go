@@ -156,7 +156,7 @@ func (x *exec) segment(part []queued) {
 			c.srv.store.Start(t, x)
 			return
 		}
-		x.request = c.inCluster(x, x, x.flags())
+		c.inCluster(&x.request, x, x, x.flags())
 		c.srv.coordinator.Start(&x.request)
 		return
 	}

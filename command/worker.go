@@ -17,9 +17,10 @@ type worker struct {
 	spent   time.Duration // from then until the end of its last command
 	samples []sample      // of this batch
 	frame   []byte        // memory for a message that is being encoded
-	spare   []*started    // at most keepStarted
+	spare   []spare       // at most keepStarted
 	ahead   ahead         // what is known about the next commands
 	joined  joined        // the command and those after it, if they run together
+	bundle  bundle        // the same in a cluster
 	events  events        // of the current command
 
 	changed int64 // number of keys changed by its sessions that was not yet reported to the store
@@ -300,7 +301,9 @@ func (w *worker) noteSlow(c *call, took time.Duration) {
 // onKeys runs a command while its keys are locked. If that would have to wait for other nodes, for
 // a disk or for a large value, it starts the command, which ends later.
 func (w *worker) onKeys(c *call) resp.Verdict {
-	c.now, c.txn = w.srv.store.Now(c.wall), w.txn
+	if c.now, c.txn = w.srv.store.Now(c.wall), w.txn; w.srv.coordinator != nil {
+		w.gather(c)
+	}
 	if c.claim(); c.txn.Len() == 0 {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
@@ -340,9 +343,12 @@ func (c *call) claim() {
 	if c.row.has(partly) {
 		c.txn.UseParts()
 	}
-	if c.key.Name != nil {
+	switch {
+	case c.key.Name != nil:
 		c.keys = append(c.keys, c.txn.Key(c.key))
-	} else {
+	case c.bundle != nil:
+		c.bundle.claim(c)
+	default:
 		c.pos, c.keys = c.row.addKeys(c.txn, c.database, c.args, c.pos, c.keys)
 		c.anchor(c.row.flags, c.database)
 	}
@@ -361,7 +367,11 @@ func (c *call) anchor(has flag, database uint8) {
 // own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
 func (c *call) own(touch bool) {
 	c.txn.Origin = c.s.ID()
-	c.txn.NoteUse(touch)
+	if c.row.has(joins) && !c.inExec {
+		c.txn.TouchOnly(touch)
+	} else {
+		c.txn.NoteUse(touch)
+	}
 }
 
 // touches reports whether a command of the client counts as an access to its keys.

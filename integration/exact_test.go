@@ -3,6 +3,7 @@ package integration
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -171,6 +172,29 @@ func TestDifferentialCluster(t *testing.T) {
 	})
 }
 
+// comparePipelines sends random commands as pipelines to one database, and one by one to another.
+func comparePipelines(t *testing.T, together, single *conn) {
+	t.Helper()
+	commands := strings.Split("LPUSH l a,RPUSH l b c,LPOP l,RPOP l 2,LSET l 1 x,LRANGE l 0 -1,HSET h a 1,HINCRBY h a 1,HSET h b x,"+
+		"HINCRBY h b 1,HDEL h a b,ZADD z 1 a,ZINCRBY z 1 b,ZADD z x c,ZPOPMIN z,SADD s a,SREM s a,INCR n,INCRBY m 2,GETSET n x,"+
+		"GETSET n 7,INCR l,LPUSH n a,SET n 1,DEL n l,EXPIRE l 1000,PERSIST l", ",")
+	random := rand.New(rand.NewPCG(uint64(len(t.Name())), 1))
+	for range 15 {
+		var pipeline []byte
+		var sent []string
+		for at := random.IntN(len(commands)); len(sent) < 24; at = (at + random.IntN(5) - 1 + len(commands)) % len(commands) {
+			sent, pipeline = append(sent, commands[at]), appendCommand(pipeline, strings.Fields(commands[at])...)
+		}
+		got, err := together.pipeline(pipeline, len(sent))
+		must(t, err)
+		for i, command := range sent {
+			if want, _ := single.do(strings.Fields(command)...); string(got[i].raw) != string(want.raw) {
+				t.Fatalf("reply %d to %q is %q, want %q", i, sent, got[i].raw, want.raw)
+			}
+		}
+	}
+}
+
 // TestExactCommands tries what differs between a cluster and one node, on four nodes, one of which is no owner.
 func TestExactCommands(t *testing.T) {
 	c := startCluster(t, 4, clusterOptions{race: true, longTimeout: true,
@@ -226,6 +250,32 @@ func TestExactCommands(t *testing.T) {
 			says(t, x, "+OK", "SET", "{s}plain", "40")
 			says(t, x, ":42$", "EVAL", "redis.call('DEL', KEYS[1]) return redis.call('INCRBY', '{s}plain', 2)", "1", "{s}k")
 			says(t, x, "-ERR Script attempted to access a non local key", "EVAL", "return redis.call('GET', 'far')", "1", "{s}k")
+		}
+	})
+
+	t.Run("pipelines have the replies of single commands", func(t *testing.T) {
+		for _, n := range c.nodes {
+			comparePipelines(t, n.connectTo(3), primary.connectTo(4))
+		}
+		x := others[0].connectTo(0)
+		x.mustDo(t, "ACL", "SETUSER", "few", "on", ">p", "+@all", "~{p}own")
+		x.mustDo(t, "AUTH", "few", "p")
+		var b []byte
+		for _, key := range []string{"{p}own", "{p}own", "{p}other", "{p}own"} {
+			b = appendCommand(b, "INCR", key)
+		}
+		if got, err := x.pipeline(b, 4); err != nil || got[2].errorCode() != "NOPERM" || got[3].str() != "3" {
+			t.Errorf("the replies are %v, %v", got, err)
+		}
+	})
+
+	t.Run("replies may exceed a message between nodes", func(t *testing.T) {
+		x, value := others[0].connectTo(1), strings.Repeat("v", 6<<20)
+		for range 3 {
+			x.mustDo(t, "RPUSH", "large", value)
+		}
+		if f := x.mustDo(t, "LPOP", "large", "3"); len(f.elems) != 3 || f.elems[2].str() != value {
+			t.Errorf("LPOP returns %d elements", len(f.elems))
 		}
 	})
 

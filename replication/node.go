@@ -184,7 +184,11 @@ func (n *Node) Publish(to ring.ID, channel, message []byte) {
 }
 
 // MemberDown must be called when a member does not answer this node any more.
-func (n *Node) MemberDown(id ring.ID) { n.repair.MemberDown(id) }
+func (n *Node) MemberDown(id ring.ID) {
+	if n.repair.MemberDown(id); n.logs != nil {
+		n.logs.MemberDown()
+	}
+}
 
 // MemberUp must be called when a member answers this node.
 func (n *Node) MemberUp(id ring.ID) { n.repair.MemberUp(id) }

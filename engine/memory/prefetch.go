@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 )
 
 // A look-up waits for memory twice: for the cell of the index, and for the entry that the cell
@@ -24,12 +25,6 @@ const (
 	// cachedBytes is the size of a store that stays in the processor's caches anyway.
 	cachedBytes = 1 << 20
 )
-
-// lines is the cache lines that contain some bytes.
-type lines struct {
-	first unsafe.Pointer // may be nil
-	bytes int
-}
 
 // Prefetch loads the memory that a look-up of the keys will read. The keys need not exist, and may
 // change before they are looked up.
@@ -59,7 +54,7 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 // which does no harm because nothing is read. Taking a lock makes the processor wait, so all loads start
 // after the last one.
 func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
-	var all [fetchKeys]lines
+	var all [fetchKeys]prefetch.Lines
 	for some := range slices.Chunk(keys, fetchKeys) {
 		for _, entries := range [...]bool{false, true} {
 			for i := range some {
@@ -73,30 +68,31 @@ func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
 					s.mu.Unlock()
 				}
 			}
-			prefetch(all[:len(some)])
+			prefetch.Load(all[:len(some)])
 		}
 	}
 }
 
 // linesOf returns the first cells that a look-up of k reads. If entry is true, it reads them, and returns
 // the first entry whose cell matches the hash, or only its start if it has more than n lines.
-func (s *shard) linesOf(k *engine.Key, entry bool, n int) lines {
+func (s *shard) linesOf(k *engine.Key, entry bool, n int) prefetch.Lines {
 	at := s.leaf(placeOf(k.Slot, k.Space), k.Hash)
 	t, hash := s.heap.table(at.link), tail(k.Hash, at.bits)
 	if t == nil {
-		return lines{}
+		return prefetch.Lines{}
 	}
 	if !entry {
-		return lines{unsafe.Pointer(&t[t.home(hash)]), cacheLine / 2} // a cell is often a few places from its home
+		// A cell is often a few places from its home.
+		return prefetch.Lines{First: unsafe.Pointer(&t[t.home(hash)]), Bytes: cacheLine / 2}
 	}
 	lo, hi := t.run(hash)
 	if lo == hi {
-		return lines{}
+		return prefetch.Lines{}
 	}
 	r := t[lo].ref()
 	b := s.heap.slab(r.slab())
 	if int(b.size) > n*cacheLine {
-		return lines{b.object(r.index()), fetchLines * cacheLine}
+		return prefetch.Lines{First: b.object(r.index()), Bytes: fetchLines * cacheLine}
 	}
-	return lines{b.object(r.index()), int(b.size)}
+	return prefetch.Lines{First: b.object(r.index()), Bytes: int(b.size)}
 }

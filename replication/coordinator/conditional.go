@@ -26,6 +26,7 @@ type conditional struct {
 
 func (c *Coordinator) startConditional(x *Call, r route) {
 	c.counts.Conditionals.Add(1)
+	x.Txn.TouchNow()
 	d := &conditional{operation: operation{route: r, keys: ownKeys(x.Txn)}, call: x}
 	d.start(x, d.run)
 }

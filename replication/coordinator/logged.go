@@ -214,6 +214,13 @@ func (r *result) withLogged() (_ result, logged record.Value, err error) {
 // Logs reports whether the logs are in use. Until then there are only plain strings.
 func (c *Coordinator) Logs() bool { return c.o.Log != nil && c.o.Log.On() }
 
+// Prefetch announces the keys of the next calls.
+func (c *Coordinator) Prefetch(keys []engine.Key) {
+	if c.Logs() {
+		c.o.Log.Prefetch(keys)
+	}
+}
+
 // Evict deletes logged keys of one slot, and returns their number.
 func (c *Coordinator) Evict(keys []engine.Key, done func(int, error)) { c.o.Log.Delete(keys, done) }
 

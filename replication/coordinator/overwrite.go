@@ -48,6 +48,7 @@ type overwrite struct {
 func (c *Coordinator) startWrite(x *Call, r route) {
 	if !c.startQuickWrite(x, r) {
 		c.counts.Writes.Add(1)
+		x.Txn.TouchNow()
 		w := newOverwrite(r, ownKeys(x.Txn), x.decide)
 		w.diverts, w.beside = !x.beside, x.beside
 		w.start(x, w.run)

@@ -49,6 +49,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
 	q.records.Key(k)
+	q.records.TouchFor(x.Txn)
 	if c.store.TryRecords(&q.records) {
 		q.Done(&q.records)
 	} else {

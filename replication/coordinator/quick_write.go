@@ -105,6 +105,7 @@ func (q *quickWrite) begin() {
 	q.pass, q.made, q.logged = pass, false, false
 	q.records.Reset(q.c.store, replica.Write, q)
 	q.records.Key(q.keys[0])
+	q.records.TouchFor(q.x.Txn)
 	q.records.Origin = q.x.Txn.Origin
 	if q.c.store.TryRecords(&q.records) {
 		q.Done(&q.records)

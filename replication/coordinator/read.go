@@ -348,6 +348,7 @@ func (c *Coordinator) startRead(x *Call, r route) {
 
 func (c *Coordinator) startGeneralRead(x *Call, r route) {
 	c.counts.Reads.Add(1)
+	x.Txn.TouchNow()
 	now := x.Txn.Now()
 	r.readInTurn(ownKeys(x.Txn), now, func(r result, err error) {
 		switch {

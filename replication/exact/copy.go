@@ -197,7 +197,7 @@ func (c *copying) resend(from slotlog.Version) (done bool, err error) {
 	for i := range writes {
 		r := &writes[i]
 		r.Term, r.Whole = l.term, l.whole
-		c.f.out.send(r, c.f, 0)
+		c.f.out.send(r, waiter{to: c.f})
 	}
 	c.resume(c.request(slotlog.Confirm, nil))
 	return true, nil
@@ -211,7 +211,7 @@ func (c *copying) resume(r slotlog.Request) {
 	seq := l.seq
 	f.copy, f.streams, f.since, f.retry = nil, true, seq, l.s.l.ticks.Load()+1
 	l.s.mu.Unlock()
-	f.out.send(&r, f, seq)
+	f.out.send(&r, waiter{to: f, tag: seq})
 }
 
 // finish sends the last entries, if they are few.

@@ -12,6 +12,7 @@ import (
 func (s *slot) stepDown() turn {
 	l := s.lead
 	s.lead, l.ended = nil, true
+	s.likely.Store(nil)
 	var jobs []*Job
 	var waits queue
 	own := false

@@ -112,6 +112,7 @@ func (l *Log) livesOf(ids []ring.ID) []uint64 {
 // takeLead stores this node's promise with the first write of the term, and sends that. It ends the turn.
 func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.Voters, term slotlog.Term) error {
 	l := &leadership{s: s, self: v.Self, term: term, whole: voters.Whole(&o), owners: o}
+	l.followers = l.few[:0]
 	for _, id := range o.All() {
 		if id == v.Self {
 			continue
@@ -145,6 +146,10 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	if s.lead = l; l.whole {
 		s.l.lost[s.n].Store(false)
 	}
+	if life := s.l.life.Load(); !s.l.lost[s.n].Load() {
+		l.sure = life
+	}
+	s.likely.Store(l)
 	s.mu.Unlock()
 	s.l.counts.elections.Add(1)
 	l.publish(nil, &journal)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/replication/task"
@@ -15,7 +16,7 @@ import (
 type delivery struct {
 	l       *Log
 	items   []item
-	ahead   [16]engine.Key // memory for prefetch
+	ahead   [prefetch.Items]engine.Key // memory for prefetch
 	left    atomic.Int32
 	answer  func([]byte, error)
 	out     []byte
@@ -68,8 +69,10 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 
 // prefetch announces the first entry that each of some requests changes.
 func (d *delivery) prefetch(items []item) {
+	var slots [prefetch.Items]prefetch.Lines
 	keys := d.ahead[:0]
 	for i := range items {
+		slots[i] = prefetch.Of(d.l.slotIfAny(items[i].request.Slot))
 		if r := &items[i].request; r.Kind == slotlog.Append {
 			var c slotlog.Change
 			changes := slotlog.NewReader(r.Body)
@@ -78,6 +81,7 @@ func (d *delivery) prefetch(items []item) {
 			}
 		}
 	}
+	prefetch.Load(slots[:len(items)])
 	d.l.logged.Prefetch(keys)
 	clear(keys)
 }

@@ -14,15 +14,19 @@ import (
 // jobs that the leader refuses can go elsewhere in their order.
 //
 // A message of kindRun has the number of the batch, the slot, and for each job its op, its argument and its words. The
-// words of other ops than opCommand are their keys, each after a byte for its space. The answer is a 0 if the jobs have
-// not ended yet; a message of kindAwait with the number of the batch then asks again. Otherwise it is a 1, the owner
-// that leads instead or nothing, and for each job a code, a number and words.
+// words of other ops than opCommand are their keys, each after a byte for its space. The outcome is the owner that leads
+// instead or nothing, and for each job a code, a number and words. The answer is a 1 and the rest of the outcome, or a 0
+// and a part of it. That part is empty if the jobs have not ended yet. A message of kindAwait with the number of the batch
+// then asks for more.
 
 // Bounds of a batch, unless it has only one job.
 const (
 	batchJobs  = 512
 	batchBytes = 1 << 20
 )
+
+// outcomePart is the number of bytes of an outcome that one answer has at most.
+const outcomePart = 4 << 20
 
 // The codes of a result.
 const (
@@ -152,6 +156,7 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		sent++
 	}
 	first := true
+	var parts []byte
 	var answered func([]byte, error)
 	call := func(message []byte) {
 		if to == l.view.Load().Self {
@@ -167,9 +172,12 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		}
 		first = false
 		r, err := open(kindRun, b, err)
-		if err == nil && r.Below(2) == 0 && r.End() == nil && !l.closed() {
-			call(binary.AppendUvarint([]byte{kindAwait, version}, id))
-			return
+		if last := r.Below(2) == 1; r.Err() == nil && (!last || parts != nil) {
+			if parts = append(parts, b[3:]...); !last && !l.closed() {
+				call(binary.AppendUvarint([]byte{kindAwait, version}, id))
+				return
+			}
+			r = slotlog.NewReader(parts)
 		}
 		x := results{sent: sent, all: make([]result, sent)}
 		copy(x.via[:], r.Bytes())

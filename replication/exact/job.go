@@ -2,7 +2,6 @@ package exact
 
 import (
 	"errors"
-	"sync"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -111,12 +110,13 @@ func (l *Log) start(n uint16, j *Job) {
 	s := l.slot(n)
 	j.s, j.since = s, l.ticks.Load()
 	s.open.Add(1)
-	l.writing.add(j, 1)
-	if l.open.Add(1) > maxOpen && j.op != opOutcome {
+	full := l.open.Add(1) > maxOpen && j.op != opOutcome
+	s.mu.Lock()
+	if s.writing.add(j, 1); full {
+		s.mu.Unlock()
 		j.end(errBusy)
 		return
 	}
-	s.mu.Lock()
 	s.queueOf(j).push(j)
 	s.drive()
 }
@@ -133,7 +133,11 @@ func (j *Job) end(err error) {
 	if j.op == opCommand && err == ErrNoMajority {
 		l.counts.noMajority.Add(1)
 	}
-	l.writing.add(j, -1)
+	if j.writes {
+		j.s.mu.Lock()
+		j.s.writing.add(j, -1)
+		j.s.mu.Unlock()
+	}
 	j.s.open.Add(-1)
 	j.End.Ended(err)
 	l.open.Add(-1)
@@ -203,6 +207,10 @@ func (*opStep) Done(*replica.Txn) {}
 // Sync makes the plain values that a quorum has of some logged keys take the place of their logged values. If a key has
 // none, it is deleted if its logged value has the version replaced. The keys must be in one slot, as for the next two.
 func (l *Log) Sync(keys []engine.Key, replaced record.HLC, done func(error)) {
+	if l.o.Faults.NoSync {
+		done(nil)
+		return
+	}
 	l.start(keys[0].Slot, l.newJob(opSync, keys, uint64(replaced), func(_ *Job, err error) { done(err) }))
 }
 
@@ -225,42 +233,41 @@ func (l *Log) Level(slot uint16, done func(int, error)) {
 // Writes reports whether a job of this node that may write a key of database 0 has not ended yet. A later write of the
 // key must then be a job too, so that it does not overtake.
 func (l *Log) Writes(k *engine.Key) bool {
-	if s := l.slots[k.Slot].Load(); s == nil || s.open.Load() == 0 {
+	s := l.slotIfAny(k.Slot)
+	if s == nil || l.open.Load() == 0 || s.open.Load() == 0 {
 		return false
 	}
-	x := l.writing.shard(k.Hash)
-	x.Lock()
-	defer x.Unlock()
-	return x.jobs[k.Hash] > 0
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.writing.has(k.Hash)
 }
 
-// writing counts the jobs for Writes, by the hashes of their keys.
-type writing [64]writingShard
-
-type writingShard struct {
-	sync.Mutex
-	jobs map[uint64]int32
+// writing counts the jobs of a slot for Writes, by the hashes of their keys. One key needs no map.
+type writing struct {
+	hash   uint64
+	jobs   int32
+	others map[uint64]int32
 }
 
-func (w *writing) shard(hash uint64) *writingShard { return &w[hash%uint64(len(w))] }
+func (w *writing) has(hash uint64) bool { return w.jobs > 0 && w.hash == hash || w.others[hash] > 0 }
 
+// add counts a job that starts (1) or ends (-1).
 func (w *writing) add(j *Job, n int32) {
 	for i := 0; j.writes && i < j.own; i++ {
-		k := j.Txn.KeyAt(i)
-		if k.Space != 0 {
-			continue
+		switch hash, database := j.Txn.HashAt(i); {
+		case database != 0:
+		case w.jobs > 0 && w.hash == hash, w.jobs == 0 && n > 0:
+			w.hash, w.jobs = hash, w.jobs+n
+		case w.others == nil:
+			w.others = map[uint64]int32{hash: n}
+		default:
+			if w.others[hash] += n; w.others[hash] == 0 {
+				delete(w.others, hash)
+			}
 		}
-		x := w.shard(k.Hash)
-		x.Lock()
-		if x.jobs == nil {
-			x.jobs = map[uint64]int32{}
-		}
-		if jobs := x.jobs[k.Hash] + n; jobs > 0 {
-			x.jobs[k.Hash] = jobs
-		} else {
-			delete(x.jobs, k.Hash)
-		}
-		x.Unlock()
+	}
+	if w.jobs == 0 && len(w.others) == 0 {
+		w.others = nil
 	}
 }
 

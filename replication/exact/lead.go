@@ -3,6 +3,7 @@ package exact
 import (
 	"errors"
 	"math"
+	"sync"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
@@ -18,12 +19,15 @@ type leadership struct {
 	s         *slot
 	self      ring.ID
 	term      slotlog.Term
-	whole     bool // all owners have promised the term
+	whole     bool   // all owners have promised the term
+	sure      uint64 // the life of this node in which it has not lost the slot, or 0
 	owners    slotlog.Owners
 	history   slotlog.History
 	followers []follower
-	ended     bool // it must step down
-	paused    int  // copies that no job may run for
+	few       [2]follower // memory for them
+	checked   uint64      // the epoch in which this node was the primary, and reached a quorum
+	ended     bool        // it must step down
+	paused    int         // copies that no job may run for
 
 	seq, committed uint64
 	claims         uint64 // the last message with moving claims
@@ -34,7 +38,6 @@ type leadership struct {
 	own       int   // pending jobs of this node
 	jobs      int
 	bytes     int
-	changes   []byte // memory for those of the next write
 }
 
 // follower is another owner, as the leader sees it.
@@ -58,8 +61,10 @@ type follower struct {
 const (
 	maxPending      = 8192
 	maxPendingBytes = 16 << 20
-	keptChanges     = 512 // bytes that a slot keeps for its next write
 )
+
+// changeBuffers has the memory in which jobs encode their changes, up to parcelBytes each.
+var changeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 func (l *leadership) full() bool {
 	return l.paused > 0 || l.jobs >= maxPending || l.bytes >= maxPendingBytes
@@ -67,6 +72,16 @@ func (l *leadership) full() bool {
 
 // enough reports whether this node and the followers that meet a condition are a quorum.
 func (l *leadership) enough(meets func(*follower) bool) bool {
+	if l.owners.Second == nil && l.sure == l.s.l.life.Load() { // a shortcut for a majority of full votes
+		votes := 1
+		for i := range l.followers {
+			if f := &l.followers[i]; f.vote == slotlog.Full && meets(f) {
+				if votes++; 2*votes > len(l.owners.First) {
+					return true
+				}
+			}
+		}
+	}
 	return l.owners.Enough(func(id ring.ID) slotlog.Vote {
 		if id == l.self {
 			state := slotlog.State{Lost: l.s.l.lost[l.s.n].Load()}
@@ -92,7 +107,7 @@ func (l *leadership) journal(most int) replica.Journal {
 	if len(l.followers) == 0 {
 		most = 0
 	}
-	return replica.Journal{Version: slotlog.Version{Term: l.term, N: l.s.state.Version.N + 1}, Most: most, Changes: l.changes[:0]}
+	return replica.Journal{Version: slotlog.Version{Term: l.term, N: l.s.state.Version.N + 1}, Most: most}
 }
 
 // anySize is the bound for writes that no client has asked for.
@@ -106,6 +121,8 @@ func (x *jobStep) begin() {
 	j, l := (*Job)(x), x.s.lead
 	logged := j.s.l.logged
 	j.journal = l.journal(MaxWrite)
+	j.s.buffer = changeBuffers.Get().(*[]byte)
+	j.journal.Changes = (*j.s.buffer)[:0]
 	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 	switch {
 	case j.Txn != nil:
@@ -137,6 +154,9 @@ func (j *Job) ran(pos engine.Position, err error) {
 	if j.after != nil {
 		j.after()
 	}
+	if j.Txn != nil {
+		j.Txn.Trim() // its memory is in the processor's caches now
+	}
 	switch l := s.lead; {
 	case errors.Is(err, engine.ErrCorrupt) && len(l.followers) > 0 && !j.damaged:
 		// Another owner takes the lead, and replaces what is damaged here.
@@ -164,6 +184,7 @@ func (j *Job) ran(pos engine.Position, err error) {
 		l.publish(j, &j.journal)
 		return
 	}
+	s.buffer = nil
 	s.endTurn()
 }
 
@@ -173,7 +194,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	s, log := l.s, l.s.l
 	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole}
 	var few [4]*follower
-	to, stragglers := few[:0], false
+	to, stragglers, changes := few[:0], false, journal.Changes // the job may end as soon as it waits
 	s.mu.Lock()
 	l.seq++
 	seq := l.seq
@@ -202,13 +223,15 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if stragglers {
 		then = l.catchUp(false)
 	}
-	if cap(r.Body) > 0 && cap(r.Body) <= keptChanges {
-		l.changes = r.Body
-	}
 	s.mu.Unlock()
 	for _, f := range to {
-		f.out.send(&r, f, seq)
+		f.out.send(&r, waiter{f, seq, s, l, j})
 	}
+	if b := s.buffer; b != nil && cap(changes) <= parcelBytes {
+		*b = changes
+		changeBuffers.Put(b)
+	}
+	s.buffer = nil
 	s.endTurn()
 	if then != nil {
 		then.begin()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
@@ -64,6 +65,9 @@ type Faults struct {
 	LostCounts   bool // an owner that has lost its data counts
 	OneRing      bool // only the old ring counts during a change, and nobody waits for the new one
 	NoPlainCheck bool // a key is moved to the log with the leader's own value
+	NoClaim      bool // a key is moved with the value of a quorum, in one write
+	NoSync       bool // a plain write of a logged key is answered without the leader
+	Forgetful    bool // a restart forgets promises
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.
@@ -86,7 +90,8 @@ type Log struct {
 	tick   time.Duration
 
 	view  atomic.Pointer[View]
-	slots [engine.Slots]atomic.Pointer[slot]
+	epoch atomic.Uint64 // grows with each view, and whenever a member stops answering
+	slots [engine.Slots / pageSlots]atomic.Pointer[[pageSlots]slot]
 	lost  [engine.Slots]atomic.Bool // see slotlog.State.Lost
 	life  atomic.Uint64             // see slotlog.Request.Fresh
 	saved atomic.Pointer[saved]
@@ -100,11 +105,11 @@ type Log struct {
 	open     atomic.Int64 // jobs
 	copying  atomic.Int32 // tasks that bring followers up to date
 	kept     atomic.Int64 // bytes of recent writes
+	listed   atomic.Int32 // number of states at the last survey
 	batchID  atomic.Uint64
 	arrived  atomic.Uint64 // the decision whose change has given this node all its logs
 	caughtUp atomic.Bool
 	counts   counts
-	writing  writing
 	outboxes sync.Map // ring.ID to *outbox
 
 	ctx                context.Context // ends with Close
@@ -220,20 +225,24 @@ func (l *Log) SetView(v *View) {
 		l.setLost(false) // under its new name it has promised nothing
 	}
 	l.view.Store(v)
+	l.epoch.Add(1)
 	l.agree()
 	l.tickNow.Set()
 	l.surveyNow.Set()
 }
+
+// MemberDown must be called when a member does not answer this node any more.
+func (l *Log) MemberDown() { l.epoch.Add(1) }
 
 // Lose says that the directory has turned out to be an old copy. It must be called before Start, or while the store is
 // sealed.
 func (l *Log) Lose() { l.setLost(true) }
 
 func (l *Log) setLost(lost bool) {
-	l.life.Store(l.o.Random())
 	for i := range l.lost {
 		l.lost[i].Store(lost && !l.o.Faults.LostCounts)
 	}
+	l.life.Store(max(l.o.Random(), 1))
 	l.o.Store.Status().SetUnsure(lost && l.On())
 }
 
@@ -292,22 +301,55 @@ func (l *Log) first(v *View, slot uint16, except []ring.ID) ring.ID {
 	return ring.ID{}
 }
 
+// pageSlots is the number of slots that are created together. The list of pages stays in the processor's caches.
+const pageSlots = 32
+
 // slot returns a slot, which it creates at its first use.
 func (l *Log) slot(n uint16) *slot {
-	if s := l.slots[n].Load(); s != nil {
+	if s := l.slotIfAny(n); s != nil {
 		return s
 	}
-	l.slots[n].CompareAndSwap(nil, &slot{l: l, n: n})
-	return l.slots[n].Load()
+	page := new([pageSlots]slot)
+	for i := range page {
+		page[i].l, page[i].n = l, n-n%pageSlots+uint16(i)
+	}
+	l.slots[n/pageSlots].CompareAndSwap(nil, page)
+	return l.slotIfAny(n)
 }
 
-// each yields the slots that have been used.
+// slotIfAny returns a slot, or nil if it was not created.
+func (l *Log) slotIfAny(n uint16) *slot {
+	if page := l.slots[n/pageSlots].Load(); page != nil {
+		return &page[n%pageSlots]
+	}
+	return nil
+}
+
+// each yields the slots that were created.
 func (l *Log) each(yield func(*slot) bool) {
 	for i := range l.slots {
-		if s := l.slots[i].Load(); s != nil && !yield(s) {
-			return
+		for n, page := 0, l.slots[i].Load(); page != nil && n < pageSlots; n++ {
+			if !yield(&page[n]) {
+				return
+			}
 		}
 	}
+}
+
+// Prefetch announces the keys of the next jobs.
+func (l *Log) Prefetch(keys []engine.Key) {
+	var lines [prefetch.Items]prefetch.Lines
+	keys = keys[:min(len(keys), len(lines))]
+	for i := range keys {
+		lines[i] = prefetch.Of(l.slotIfAny(keys[i].Slot))
+	}
+	prefetch.Load(lines[:len(keys)])
+	for i := range keys {
+		if s := l.slotIfAny(keys[i].Slot); s != nil {
+			lines[i] = prefetch.Of(s.likely.Load())
+		}
+	}
+	prefetch.Load(lines[:len(keys)])
 }
 
 // tickLoop keeps the directory up to date, and ends what has waited for too long.

@@ -122,7 +122,10 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 			claims[i] = all[i].Claim.Plan(&all[i].Plain, now, next)
 			changes = replica.AppendClaim(changes, keys[i], &claims[i], now)
 		}
-		covered, current, err := l.claim(t, changes)
+		covered, current, err := round > 0, false, error(nil)
+		if !log.o.Faults.NoClaim {
+			covered, current, err = l.claim(t, changes)
+		}
 		if err != nil {
 			return err
 		}

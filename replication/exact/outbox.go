@@ -1,10 +1,12 @@
 package exact
 
 import (
+	"bytes"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/ring"
 )
@@ -35,6 +37,7 @@ func (l *Log) Handle(from ring.ID, message []byte, answer func([]byte, error)) {
 	case kindRequests:
 		l.follow(&r, answer)
 	case kindRun:
+		r = slotlog.NewReader(bytes.Clone(message[2:])) // the jobs may outlive the first answer
 		l.serve(from, &r, answer)
 	case kindAwait:
 		l.serveAwait(from, &r, answer)
@@ -90,6 +93,11 @@ type parcel struct {
 type waiter struct {
 	to  answerer
 	tag uint64
+
+	// These are only prefetched, and may be nil.
+	slot *slot
+	lead *leadership
+	job  *Job
 }
 
 // Bounds of a parcel, unless it has only one request.
@@ -108,7 +116,7 @@ func (l *Log) outbox(to ring.ID) *outbox {
 
 // ask sends a request together with others.
 func (l *Log) ask(to ring.ID, r *slotlog.Request, done func(slotlog.Answer, error)) {
-	l.outbox(to).send(r, answerFunc(done), 0)
+	l.outbox(to).send(r, waiter{to: answerFunc(done)})
 }
 
 // askAlone sends a request that may take a while, so that no others wait for its answer.
@@ -124,13 +132,13 @@ func (l *Log) askAlone(to ring.ID, r *slotlog.Request, done func(slotlog.Answer,
 }
 
 // send copies a request. The answer may come before it returns.
-func (o *outbox) send(r *slotlog.Request, to answerer, tag uint64) {
+func (o *outbox) send(r *slotlog.Request, w waiter) {
 	o.mu.Lock()
 	p, created := o.open, false
 	if p == nil || len(r.Body) > parcelBytes {
 		p, created = o.create(), true
 	}
-	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, waiter{to, tag})
+	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, w)
 	if o.open = p; len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
 		o.open = nil
 	}
@@ -171,13 +179,25 @@ func (p *parcel) appendTo(b []byte) (time.Duration, []byte) {
 func (p *parcel) end(b []byte, err error) {
 	p.close() // possibly it was never sent
 	r, err := open(kindRequests, b, err)
-	for _, w := range p.waiters {
+	for i := range p.waiters {
+		if i%prefetch.Items == 0 {
+			prefetchWaiters(p.waiters[i:min(i+prefetch.Items, len(p.waiters))])
+		}
+		w := &p.waiters[i]
 		if r.Answer(&p.answer); err == nil {
 			err = r.Err()
 		}
 		w.to.answered(w.tag, &p.answer, err)
 	}
 	p.release()
+}
+
+func prefetchWaiters(some []waiter) {
+	var lines [3 * prefetch.Items]prefetch.Lines
+	for i, w := range some {
+		lines[3*i], lines[3*i+1], lines[3*i+2] = prefetch.Of(w.slot), prefetch.Of(w.lead), prefetch.Of(w.job)
+	}
+	prefetch.Load(lines[:3*len(some)])
 }
 
 // release reuses the parcel when the transport does not need it any more.

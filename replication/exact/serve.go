@@ -27,7 +27,7 @@ type Batch struct {
 	// Log.mu guards the fields below.
 	answer func([]byte, error) // of the call that waits; nil: there is none
 	since  int64               // the tick of that call
-	out    []byte              // the answer, once all jobs have ended
+	out    []byte              // what was not sent of the outcome; nil until all jobs have ended
 }
 
 type batchID struct {
@@ -118,7 +118,7 @@ func (b *Batch) jobDone() {
 		return
 	}
 	b.l.commit(slices.Max(append(b.pos, 0)), func(err error) {
-		out := []byte{kindRun, version, 1}
+		var out []byte
 		if via := b.via.Load(); via != nil {
 			out = slotlog.AppendBytes(out, via[:])
 		} else {
@@ -131,15 +131,24 @@ func (b *Batch) jobDone() {
 			out = slotlog.AppendWords(binary.AppendUvarint(append(out, byte(r.code)), r.number), r.words)
 		}
 		b.l.mu.Lock()
-		answer := b.answer
-		if b.out, b.answer = out, nil; answer != nil {
+		b.out = out
+		b.sendPart()
+	})
+}
+
+// sendPart answers the call that waits, if there is one. The caller must hold Log.mu, which sendPart releases.
+func (b *Batch) sendPart() {
+	answer, part := b.answer, b.out[:min(len(b.out), outcomePart)]
+	var last byte
+	if answer != nil {
+		if b.answer, b.out, b.since = nil, b.out[len(part):], b.l.ticks.Load(); len(b.out) == 0 {
+			last = 1
 			delete(b.l.batches, b.id)
 		}
-		b.l.mu.Unlock()
-		if answer != nil {
-			answer(out, nil)
-		}
-	})
+	}
+	if b.l.mu.Unlock(); answer != nil {
+		answer(append([]byte{kindRun, version, last}, part...), nil)
+	}
 }
 
 // serveAwait answers a message of kindAwait.
@@ -151,9 +160,8 @@ func (l *Log) serveAwait(from ring.ID, r *slotlog.Reader, answer func([]byte, er
 		l.mu.Unlock()
 		answer(nil, errNoBatch)
 	case b.out != nil:
-		delete(l.batches, id)
-		l.mu.Unlock()
-		answer(b.out, nil)
+		b.answer = answer
+		b.sendPart()
 	default:
 		b.answer, b.since = answer, l.ticks.Load()
 		l.mu.Unlock()

@@ -21,7 +21,11 @@ type slot struct {
 	open  atomic.Int32 // jobs
 	keeps atomic.Bool  // it has recent writes
 
-	pos engine.Position // of the last write here. The turn guards it
+	likely atomic.Pointer[leadership] // lead, for Prefetch
+
+	// The turn guards these two.
+	pos    engine.Position // of the last write here
+	buffer *[]byte         // of the running job: see changeBuffers
 
 	mu      sync.Mutex // guards the fields below
 	state   slotlog.State
@@ -29,6 +33,7 @@ type slot struct {
 	highest slotlog.Term // that another owner has reported
 	copy    uint64       // the number of the copy that this node is getting in the promised term; 0: none
 	recent  []chunk
+	writing writing
 
 	driving bool   // a goroutine is in drive
 	busy    bool   // somebody has the turn
@@ -155,9 +160,12 @@ func (s *slot) next() turn {
 	case s.own.head == nil && s.sent.head == nil:
 		return nil
 	}
-	v := s.l.view.Load()
+	epoch, v := s.l.epoch.Load(), s.l.view.Load()
 	if v == nil || s.l.closed() {
 		return s.failAll(ErrNoMajority)
+	}
+	if s.usual(v, epoch) {
+		return s.runFirst(&s.own)
 	}
 	if s.ownFirst = !s.ownFirst; s.ownFirst {
 		if x := s.nextOwn(v); x != nil {
@@ -169,6 +177,20 @@ func (s *slot) next() turn {
 		return x
 	}
 	return s.nextOwn(v)
+}
+
+// usual reports whether nextOwn would run the first job here, because all is well. It looks at the other members only once
+// in each epoch.
+func (s *slot) usual(v *View, epoch uint64) bool {
+	l := s.lead
+	if l == nil || s.sent.head != nil || s.own.head.op != opCommand || l.full() || !s.via.IsZero() ||
+		s.forwarding || s.preparing || s.whole || s.doubts > 0 || s.avoided != nil {
+		return false
+	}
+	if l.checked != epoch && l.term.Decision() == v.Decision && v.Primary(s.n) == v.Self && s.target(v) == v.Self && l.reaches() {
+		l.checked = epoch
+	}
+	return l.checked == epoch && l.streams()
 }
 
 // nextOwn decides on the first of this node's own jobs.
@@ -266,6 +288,11 @@ func (s *slot) runHere(v *View, q *queue) turn {
 	case j.op == opSync && j.moves == 0:
 		return s.move(l, j, j.keys)
 	}
+	return s.runFirst(q)
+}
+
+// runFirst gives the first job of a queue the turn.
+func (s *slot) runFirst(q *queue) turn {
 	s.busy, s.failures, s.avoided = true, 0, nil
 	return (*jobStep)(q.pop())
 }

@@ -38,10 +38,12 @@ type slotState struct {
 }
 
 // states returns this node's states of the slots that were used or are lost, ascending.
-func (l *Log) states() (all []slotState) {
+func (l *Log) states() []slotState {
+	all := make([]slotState, 0, l.listed.Load())
+	defer func() { l.listed.Store(int32(len(all))) }()
 	for n := range uint16(engine.Slots) {
 		state := slotlog.State{Lost: l.lost[n].Load()}
-		if s := l.slots[n].Load(); s != nil {
+		if s := l.slotIfAny(n); s != nil {
 			s.mu.Lock()
 			state = s.stateNow()
 			s.mu.Unlock()
@@ -55,7 +57,7 @@ func (l *Log) states() (all []slotState) {
 
 // shared returns the states of the slots that this node and another member own, and their digest.
 func (l *Log) shared(v *View, all []slotState, with ring.ID) (some []slotState, digest uint64) {
-	var b []byte
+	some, b := make([]slotState, 0, len(all)), make([]byte, 0, 16*len(all))
 	for _, x := range all {
 		if o := l.owners(v, x.slot); o.Has(v.Self) && o.Has(with) {
 			some = append(some, x)

@@ -22,15 +22,29 @@ const (
 // collections. It finds them in its own copy, and removes them by jobs. It works for at most half of the time.
 func (l *Log) sweepLoop() {
 	t := l.o.Tasks
-	for pause := l.tick; task.Pause(l.ctx, t, pause) == nil; {
+	var others []uint16 // slots that are due at other members
+	var isOthers [engine.Slots]bool
+	var epoch uint64
+	for pause, round := l.tick, 0; task.Pause(l.ctx, t, pause) == nil; round++ {
 		v, now, began := l.current(), l.now(), t.Now()
 		if v == nil || !l.On() {
 			continue
 		}
+		if e := l.epoch.Load(); e != epoch || round%surveyTicks == 0 { // this node may have become their primary
+			for _, n := range others {
+				l.logged.DueBy(n, 0)
+				isOthers[n] = false
+			}
+			others, epoch = others[:0], e
+		}
 		var due []uint16
 		for n := range uint16(engine.Slots) {
-			if l.logged.IsDue(n, now) && l.first(v, n, nil) == v.Self && l.logged.TakeDue(n, now) {
+			switch {
+			case !l.logged.TakeDue(n, now), isOthers[n]:
+			case l.first(v, n, nil) == v.Self:
 				due = append(due, n)
+			default:
+				others, isOthers[n] = append(others, n), true
 			}
 		}
 		_ = task.Each(l.ctx, t, sweepWorkers, due, func(_ context.Context, n uint16) error {

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
 	"github.com/rldb/rldb/ring"
 )
 
@@ -209,13 +211,16 @@ func (l *Log) prepare() {
 // has founded this one keeps the entries, and any other node drops them.
 func (l *Log) loadStates(v *View, foreign bool) error {
 	t := l.o.Tasks
-	for n := range uint16(len(l.slots)) {
+	for n := range uint16(engine.Slots) {
 		if !l.logged.Used(n) {
 			continue
 		}
 		s := l.slot(n)
 		s.takeTurn(t)
-		state, err := await(t, func(done func(slotlog.State, error)) { l.logged.State(n, done) })
+		state, err := s.storedState(t)
+		if l.o.Faults.Forgetful {
+			state.Promised = state.Version.Term
+		}
 		if err == nil {
 			s.restart(state)
 		}
@@ -227,4 +232,14 @@ func (l *Log) loadStates(v *View, foreign bool) error {
 		}
 	}
 	return nil
+}
+
+// storedState returns the state that belongs to the entries. The caller must have the turn.
+func (s *slot) storedState(t task.Tasks) (slotlog.State, error) {
+	if s.l.logged.KeepsStates() {
+		return await(t, func(done func(slotlog.State, error)) { s.l.logged.State(s.n, done) })
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state, nil
 }

@@ -47,7 +47,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 	}
 	if t.rerun {
 		t.arena, t.scratch = t.arena[:0], 0
-		t.pool.Reset()
+		t.resetCollections()
 	}
 	if t.journal != nil && !t.journal.begin(t) {
 		t.rerun = true

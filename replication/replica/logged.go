@@ -126,7 +126,9 @@ func (s *Store) Logged() *Logged { return s.logged }
 
 // Prefetch announces entries that will probably be written next. It changes the slice.
 func (l *Logged) Prefetch(keys []engine.Key) {
-	l.store.eng.Prefetch(keys, MetaOnly)
+	if l.store.eng.Prefetch(keys, MetaOnly); !l.KeepsStates() {
+		return
+	}
 	keys = slices.CompactFunc(keys, func(a, b engine.Key) bool { return a.Slot == b.Slot })
 	for i := range keys {
 		keys[i] = versionKey(keys[i].Slot)
@@ -149,6 +151,9 @@ func (l *Logged) prefetchPlain(keys []engine.Key) {
 	}
 }
 
+// KeepsStates reports whether the states of the slots are stored. Nobody needs that if the entries end with the process.
+func (l *Logged) KeepsStates() bool { return !l.plain.volatile }
+
 // Claims returns the number of claims.
 func (l *Logged) Claims() int64 { return max(l.claims.Load(), 0) }
 
@@ -166,11 +171,8 @@ func (l *Logged) Size(slot uint16) (n int64) {
 // TakeDue reports whether a slot may have entries that are due at now: see Item. If so, it reports that no more until
 // the next call of DueBy.
 func (l *Logged) TakeDue(slot uint16, now int64) bool {
-	return l.IsDue(slot, now) && l.due[slot].Swap(never) <= now
+	return l.due[slot].Load() <= now && l.due[slot].Swap(never) <= now
 }
-
-// IsDue is TakeDue without an effect.
-func (l *Logged) IsDue(slot uint16, now int64) bool { return l.due[slot].Load() <= now }
 
 // DueBy notes that a slot has an entry that is due at a time.
 func (l *Logged) DueBy(slot uint16, at int64) {
@@ -198,7 +200,9 @@ func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
 // changed must be called for each change of an entry of the log.
 func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
 	if c.Action == engine.Put {
-		l.DueBy(k.Slot, l.dueOf(k.Space, c.Meta))
+		if at := l.dueOf(k.Space, c.Meta); at != never {
+			l.DueBy(k.Slot, at)
+		}
 	}
 	switch n := one(c.Action == engine.Put) - one(old.Found); k.Space {
 	case claimSpace:

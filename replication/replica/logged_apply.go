@@ -32,12 +32,15 @@ func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done
 		a.eng.Step = a
 	}
 	a.from, a.to, a.done = from, to, done
-	if err := a.read(slot, changes); err != nil {
-		a.result = Applied{Err: err}
+	err := a.read(slot, changes)
+	if !l.Used(slot) {
+		l.used[slot].Store(true)
+	}
+	if err != nil || len(a.eng.Keys) == 0 {
+		a.result = Applied{Err: err, Covered: err == nil}
 		a.end()
 		return
 	}
-	l.used[slot].Store(true)
 	if len(changes) < engine.Large && l.store.eng.Try(&a.eng) {
 		a.Done(&a.eng)
 	} else {
@@ -45,7 +48,10 @@ func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done
 	}
 }
 
-// applier is the step of Apply. It is reused. Its keys are those of the changes, the version, and perhaps the promise.
+// keepEdited bounds the memory for edited values that an applier keeps, in bytes.
+const keepEdited = 1 << 20
+
+// applier is the step of Apply. It is reused. Its keys are those of the changes, and perhaps the version and the promise.
 type applier struct {
 	l        *Logged
 	eng      engine.Txn
@@ -75,6 +81,9 @@ func (a *applier) read(slot uint16, changes []byte) error {
 		}
 		a.eng.Keys = append(a.eng.Keys, engine.Key{Slot: slot, Space: c.Space, Hash: engine.Hash(c.Name), Name: c.Name})
 	}
+	if !a.l.KeepsStates() {
+		return r.End()
+	}
 	a.eng.Keys = append(a.eng.Keys, versionKey(slot))
 	// A promise that follows from the version needs no entry.
 	if a.from.Incomplete != a.to.Incomplete || a.to.Promised != a.to.Version.Term || a.to.Promised == 0 {
@@ -101,13 +110,15 @@ func (a *applier) Decide(e *engine.Txn) {
 			return
 		}
 	}
-	state := []engine.Change{
-		pair(uint64(a.to.Version.Term), a.to.Version.N), pair(uint64(a.to.Promised), uint64(one(a.to.Incomplete))),
+	if to := e.New[len(a.changes):]; len(to) > 0 {
+		state := []engine.Change{
+			pair(uint64(a.to.Version.Term), a.to.Version.N), pair(uint64(a.to.Promised), uint64(one(a.to.Incomplete))),
+		}
+		if a.to.Promised == 0 {
+			state[0].Action, state[1].Action = engine.Delete, engine.Delete
+		}
+		copy(to, state)
 	}
-	if a.to.Promised == 0 {
-		state[0].Action, state[1].Action = engine.Delete, engine.Delete
-	}
-	copy(e.New[len(a.changes):], state)
 	for i := range a.changes {
 		a.count(&e.Keys[i], &e.Old[i], &e.New[i])
 	}
@@ -214,7 +225,7 @@ func (a *applier) report() {
 // end reports the result. a may be in use again then.
 func (a *applier) end() {
 	done, result := a.done, a.result
-	if cap(a.changes) <= keepKeys && cap(a.values) <= keepArena {
+	if cap(a.changes) <= keepKeys && cap(a.values) <= keepEdited {
 		clear(a.changes)
 		clear(a.rests)
 		clear(a.eng.Keys)

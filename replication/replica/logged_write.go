@@ -51,10 +51,16 @@ func (l *Logged) Unbind(t *Txn, b Binding) { t.rebind(l.plain, b) }
 
 func (t *Txn) rebind(s *Store, b Binding) {
 	t.eng.Keys = t.eng.Keys[:b.keys]
-	for i, k := range t.eng.Keys {
-		t.eng.Keys[i] = s.ordered().stored(t.order.shown(k))
+	for i := range t.eng.Keys {
+		if k := &t.eng.Keys[i]; t.order != inOrder || s.ordered() != inLog {
+			*k = s.ordered().stored(t.order.shown(*k))
+		} else if k.Space == 0 { // the same without copies
+			k.Space = loggedSpace
+		}
 	}
-	clear(t.index)
+	if len(t.index) > 0 {
+		clear(t.index)
+	}
 	t.store, t.order, t.journal, t.eng.Mode, t.step = s, s.ordered(), nil, b.mode, b.step
 	t.eng.Err, t.eng.Pos, t.marked = nil, 0, t.marked[:0]
 	t.changes, t.counted, t.expired, t.frees, t.left, t.rerun, t.needsLog = 0, false, false, false, false, true, false
@@ -248,9 +254,10 @@ func (j *Journal) record(e *engine.Txn) bool {
 	if !some {
 		return true
 	}
-	if j.Wrote = also(e, versionKey(e.Keys[0].Slot), pair(uint64(j.Version.Term), j.Version.N)); !j.Wrote {
+	if j.l.KeepsStates() && !also(e, versionKey(e.Keys[0].Slot), pair(uint64(j.Version.Term), j.Version.N)) {
 		return false
 	}
+	j.Wrote = true
 	for i := range e.New {
 		if changes(i) {
 			j.l.changed(&e.Keys[i], &e.Old[i], &e.New[i])

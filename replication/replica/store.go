@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/rldb/rldb/clock"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/record"
 )
 
@@ -28,6 +30,9 @@ type Options struct {
 	// Records, maintains digests, and removes no entry by itself, because the information in
 	// tombstones and expired values must not get lost. Only tests use Txn with it.
 	Replicated bool
+
+	// Volatile says that the engine's entries end with the process.
+	Volatile bool
 
 	// Manual says that the Store has no goroutine, and removes expired keys only when Sweep is
 	// called. The simulation uses it.
@@ -67,6 +72,8 @@ type Store struct {
 	slots  [regions]slot
 	used   [regions/64 + 1]atomic.Uint64 // see Used
 	far    atomic.Pointer[farthest]      // see Mint; nil if it is not needed yet
+
+	volatile bool
 
 	logged *Logged // nil unless OpenLogged was called
 	gate   RingGate
@@ -132,7 +139,7 @@ const never = math.MaxInt64
 
 // Open returns a Store for an engine, which may already contain entries, and starts its sweep.
 func Open(o Options) *Store {
-	s := &Store{eng: o.Engine, clock: o.Clock, time: o.Time, log: o.Log, replicated: o.Replicated,
+	s := &Store{eng: o.Engine, clock: o.Clock, time: o.Time, log: o.Log, replicated: o.Replicated, volatile: o.Volatile,
 		partKeys: cmp.Or(o.partKeys, partKeys), mostSpent: cmp.Or(o.MostSpent, mostSpent), stop: make(chan struct{})}
 	s.status.Set(Forever, Forever, false)
 	s.actor.Store(o.Actor)
@@ -209,8 +216,21 @@ func (s *Store) Prefetch(keys []engine.Key, mode engine.Mode) {
 			keys[i] = o.stored(keys[i])
 		}
 	}
+	if s.replicated && mode != Read {
+		s.prefetchCounters(keys)
+	}
 	if s.eng.Prefetch(keys, mode); s.logged != nil {
 		s.logged.prefetchPlain(keys)
+	}
+}
+
+func (s *Store) prefetchCounters(keys []engine.Key) {
+	var lines [prefetch.Items]prefetch.Lines
+	for some := range slices.Chunk(keys, len(lines)) {
+		for i := range some {
+			lines[i] = prefetch.Of(s.countersOf(&some[i]))
+		}
+		prefetch.Load(lines[:len(some)])
 	}
 }
 

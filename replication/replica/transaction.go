@@ -19,6 +19,13 @@ type transaction struct {
 	marked  []int
 	order   order // by which the keys were found
 	moved   bool  // Decide has found that it is outdated, and has done nothing
+
+	// The first memory of eng. It is here so that a transaction on one key needs few cache lines.
+	one struct {
+		key [1]engine.Key
+		old [1]engine.Entry
+		new [1]engine.Change
+	}
 }
 
 // keyID identifies a key in a map.
@@ -51,6 +58,9 @@ func KeyOf(name []byte) (k engine.Key) {
 
 // reset prepares the transaction for a new use.
 func (t *transaction) reset(s *Store, mode engine.Mode, step engine.Step) {
+	if t.eng.Keys == nil {
+		t.eng.Keys, t.eng.Old, t.eng.New = t.one.key[:], t.one.old[:], t.one.new[:]
+	}
 	t.store, t.counted, t.marked, t.order = s, false, t.marked[:0], s.ordered()
 	t.eng.Keys, t.eng.Mode, t.eng.Step = t.eng.Keys[:0], mode, step
 	t.eng.Err, t.eng.Pos, t.moved, t.eng.Touch, t.Origin = nil, 0, false, nil, 0
@@ -122,7 +132,18 @@ func (t *transaction) find(k *engine.Key) int {
 func (t *transaction) Len() int { return len(t.eng.Keys) }
 
 // KeyAt returns key i.
-func (t *transaction) KeyAt(i int) engine.Key { return t.order.shown(t.eng.Keys[i]) }
+func (t *transaction) KeyAt(i int) engine.Key {
+	if t.order == inOrder {
+		return t.eng.Keys[i]
+	}
+	return t.order.shown(t.eng.Keys[i])
+}
+
+// HashAt returns the hash and the database of key i.
+func (t *transaction) HashAt(i int) (hash uint64, database uint8) {
+	k := &t.eng.Keys[i]
+	return k.Hash, t.order.database(k.Space)
+}
 
 // Mark notes key i for the caller of the transaction.
 func (t *transaction) Mark(i int) { t.marked = append(t.marked, i) }

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"sync"
+
 	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -38,7 +40,7 @@ type Txn struct {
 	frees   bool        // pages of removed collections can be freed
 	swapped bool        // see Swapped
 	pages   pageChanges // of collections
-	pool    collection.Pool
+	lent    *workspace  // nil until a collection is used
 
 	journal *Journal     // nil unless the leader of a slot runs the transaction
 	parts   parts        // see UseParts
@@ -48,6 +50,16 @@ type Txn struct {
 	left     bool // it has called Leave
 	unlocked bool // it runs without locks
 	needsLog bool // it has called NeedLog
+
+	untouched bool // see TouchOnly
+
+	// The first memory of vals, heads, keyUses and arena.
+	first struct {
+		val   [1]val
+		head  [record.MaxHead]byte
+		use   [1]engine.Use
+		arena [32]byte
+	}
 }
 
 // val is the value of one key as the transaction sees it.
@@ -71,16 +83,19 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	if cap(t.vals) > keepKeys {
 		*t = Txn{}
 	}
+	if t.vals == nil {
+		t.vals, t.heads, t.keyUses, t.arena = t.first.val[:0], t.first.head[:0], t.first.use[:0], t.first.arena[:0]
+	}
 	if cap(t.arena) > keepArena {
 		t.arena = nil
 	}
 	t.reset(s, mode, t)
 	t.step, t.now, t.stage = step, now, plain
 	t.arena, t.scratch, t.expired, t.changes, t.rerun = t.arena[:0], 0, false, 0, false
-	t.frees, t.swapped, t.journal = false, false, nil
+	t.frees, t.swapped, t.untouched, t.journal = false, false, false, nil
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.parts = parts{} // an assignment of several values would copy it
-	t.pool.Reset()
+	t.resetCollections()
 }
 
 // ResetFor is Reset and Key for a single key, which has the index 0.
@@ -194,7 +209,29 @@ func (t *Txn) Delete(i int) {
 }
 
 // Collections lends collections that are used in Decide.
-func (t *Txn) Collections() *collection.Pool { return &t.pool }
+func (t *Txn) Collections() *collection.Pool {
+	if t.lent == nil {
+		if t.lent = workspaces.Get().(*workspace); len(t.pages.all) == 0 {
+			t.pages = t.lent.pages
+		}
+	}
+	return &t.lent.pool
+}
+
+// workspace is the memory for changing collections. Many transactions may wait for other nodes, but few decide at the same
+// time. So they share it, and it stays in the processor's caches.
+type workspace struct {
+	pool  collection.Pool
+	pages pageChanges
+}
+
+var workspaces = sync.Pool{New: func() any { return new(workspace) }}
+
+func (t *Txn) resetCollections() {
+	if t.lent != nil {
+		t.lent.pool.Reset()
+	}
+}
 
 // Scratch returns n bytes of memory that stay valid until the transaction has ended.
 func (t *Txn) Scratch(n int) []byte {
@@ -274,7 +311,13 @@ func (t *Txn) Rename(i int, name []byte) { t.eng.Keys[i].Name = name }
 // Trim releases the memory of values after the end of the transaction. Its results and keys remain.
 func (t *Txn) Trim() {
 	clear(t.vals)
-	t.pages, t.pool = pageChanges{}, collection.Pool{}
+	if x := t.lent; x != nil {
+		t.pages.reset()
+		x.pool.Reset()
+		x.pages, t.lent = t.pages, nil
+		workspaces.Put(x)
+	}
+	t.pages = pageChanges{}
 	t.versioned = record.Versioned{}
 	t.trim()
 	if cap(t.arena) > keepArena {
@@ -287,5 +330,14 @@ func (t *Txn) Abandon() {
 	t.pages.reset()
 	for i := range t.vals {
 		t.vals[i].changed = false
+	}
+}
+
+// Revert is Abandon for a step that begins anew: it sees the old values again.
+func (t *Txn) Revert() {
+	t.pages.reset()
+	t.marked = t.marked[:0]
+	for i := range t.vals {
+		t.load(i, &t.eng.Old[i])
 	}
 }

@@ -39,21 +39,38 @@ func (s *Store) UseOf(k engine.Key) (u eviction.Use, ok bool) {
 // NoteUse must be called after the keys were added if UseOf will be. If touch is true, the transaction counts as
 // an access to its keys.
 func (t *Txn) NoteUse(touch bool) {
-	var toucher engine.Toucher
-	if touch {
-		toucher = (*txnToucher)(t)
+	t.TouchOnly(touch)
+	t.TouchNow()
+}
+
+// TouchOnly is NoteUse if UseOf will not be called. In a replicated store, the keys count as used only after TouchNow, or
+// after a transaction of Records with TouchFor.
+func (t *Txn) TouchOnly(touch bool) {
+	if t.eng.Touch = nil; touch {
+		t.eng.Touch = (*txnToucher)(t)
 	}
-	s := t.store
-	if t.eng.Touch = toucher; !s.replicated || s.cache == nil {
+	t.untouched = t.store.replicated && t.store.cache != nil
+}
+
+// TouchNow does what TouchOnly has left undone.
+func (t *Txn) TouchNow() {
+	if !t.untouched {
 		return
 	}
-	t.keyUses = t.keyUses[:0] // a coordinator runs the transaction, not the engine
+	t.keyUses, t.untouched = t.keyUses[:0], false // a coordinator runs the transaction, not the engine
 	for _, k := range t.eng.Keys {
 		var u engine.Use
 		if k.Space == 0 { // other keys are logged
-			u, _ = s.cache.Use(k, toucher)
+			u, _ = t.store.cache.Use(k, t.eng.Touch)
 		}
 		t.keyUses = append(t.keyUses, u)
+	}
+}
+
+// TouchFor is t.TouchNow without another look-up. r must have the keys of t.
+func (r *Records) TouchFor(t *Txn) {
+	if t.untouched {
+		r.eng.Touch, t.untouched = t.eng.Touch, false
 	}
 }
 

@@ -1,7 +1,7 @@
 #include "textflag.h"
 
-// func prefetch(all []lines)
-TEXT ·prefetch(SB), NOSPLIT, $0-24
+// func Load(all []Lines)
+TEXT ·Load(SB), NOSPLIT, $0-24
 	MOVD all_base+0(FP), R0
 	MOVD all_len+8(FP), R1
 

@@ -1,7 +1,7 @@
 #include "textflag.h"
 
-// func prefetch(all []lines)
-TEXT ·prefetch(SB), NOSPLIT, $0-24
+// func Load(all []Lines)
+TEXT ·Load(SB), NOSPLIT, $0-24
 	MOVQ all_base+0(FP), SI
 	MOVQ all_len+8(FP), CX
 

@@ -1,0 +1,219 @@
+package command
+
+import (
+	"time"
+
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/resp"
+)
+
+// bundle is what joined is on a node that stands alone: simple writes of a pipeline that follow one another, and whose
+// keys are in one slot. They are one transaction, and so one write of the slot's log. Each has its own reply, but if the
+// transaction fails, they all do.
+type bundle struct {
+	members []member
+	words   [][]byte // of all of them
+	keys    []int    // the index of each one's key in the transaction
+	shared  [][]byte // memory for expect
+}
+
+// member is a command of a bundle.
+type member struct {
+	row      *row
+	from, to int // its words
+	end      int // of its reply
+	failed   bool
+}
+
+// bundles reports whether a command may be a member.
+func (h *hint) bundles() bool {
+	return h.joins && h.mode == replica.Write && h.row.overwrites == nil
+}
+
+// gather makes a call that of a bundle, if the next commands can be members.
+func (w *worker) gather(c *call) {
+	a, b := &w.ahead, &w.bundle
+	if a.next == 0 || a.next >= len(a.hints) || c.key.Name == nil {
+		return
+	}
+	first, second := &a.hints[a.next-1], &a.hints[a.next]
+	if second.key.Slot != c.key.Slot || !first.bundles() || !second.bundles() || !w.mayBundle(c) {
+		return
+	}
+	if !c.cl.unrestricted() {
+		a.stopAtDenied(c.cl.user())
+	}
+	b.members, b.words = b.members[:0], b.words[:0]
+	most, size := maxReplyBytes/c.cl.inflight.expectedReply(), 0
+	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
+		h, args := &a.hints[i], a.cmds[i]
+		if size += wordBytes(args); !h.bundles() || h.key.Slot != c.key.Slot || size > maxArgBytes ||
+			len(b.words)+len(args) > mostWords || h.row.has(denyoom) && !c.row.has(denyoom) {
+			break
+		}
+		b.add(h.row, args)
+	}
+	if len(b.members) > 1 {
+		c.bundle, c.key.Name = b, nil
+	}
+}
+
+// mayBundle reports whether the client's commands may be a bundle.
+func (w *worker) mayBundle(c *call) bool {
+	return w.srv.coordinator.Logs() && !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
+		!w.srv.Settings().evicts()
+}
+
+func (b *bundle) add(r *row, args [][]byte) {
+	b.members = append(b.members, member{row: r, from: len(b.words), to: len(b.words) + len(args)})
+	b.words = append(b.words, args...)
+}
+
+// claim adds the keys to the call's transaction.
+func (b *bundle) claim(c *call) {
+	for _, m := range b.members {
+		at := m.from + m.row.first
+		c.pos, c.keys = append(c.pos, at), append(c.keys, c.txn.Key(replica.KeyIn(c.database, b.words[at])))
+	}
+}
+
+// flags returns the flags of the members.
+func (b *bundle) flags() (has flag) {
+	for i := range b.members {
+		has |= b.members[i].row.flags
+	}
+	return has
+}
+
+// next makes the call that of member i.
+func (b *bundle) next(c *call, i int) *member {
+	m := &b.members[i]
+	c.row, c.args, c.keys = m.row, b.words[m.from:m.to], b.keys[i:i+1]
+	return m
+}
+
+// decide runs the members. They share the open collections, unless one of them fails.
+func (b *bundle) decide(c *call, t *replica.Txn) {
+	row, args := c.row, c.args
+	b.keys = c.keys
+	defer func() { c.row, c.args, c.keys, c.failed, c.joined = row, args, b.keys, false, false }()
+	if t.Logged() {
+		if b.together(c, t) || t.Again() {
+			return
+		}
+		t.Revert()
+		c.w.Truncate(0)
+		c.joined = false
+	}
+	for i := 0; i < len(b.members) && !t.Again(); i++ {
+		m := b.next(c, i)
+		c.failed = false
+		c.decide(t)
+		m.end, m.failed = c.w.Len(), c.failed
+	}
+}
+
+// together runs the members, and stores a collection only after the last one in a row that uses it. It returns false if
+// one has failed.
+func (b *bundle) together(c *call, t *replica.Txn) (ok bool) {
+	c.opened, c.joined = c.opened[:0], true
+	for i, inRow := 0, 0; i < len(b.members); i, inRow = i+1, inRow+1 {
+		m := b.next(c, i)
+		if inRow%prefetchKeys == 1 && len(c.opened) > 0 {
+			b.expect(c, i)
+		}
+		if c.failed = c.failed || t.Corrupt(b.keys[i]); !c.failed {
+			c.handle()
+		}
+		m.end, m.failed = c.w.Len(), false
+		goesOn := i+1 < len(b.members) && b.keys[i+1] == b.keys[i] && b.members[i+1].row.has(typed) && !c.mustStore()
+		if !c.failed && !goesOn && len(c.opened) > 0 {
+			c.store()
+			c.opened, inRow = c.opened[:0], -1
+		}
+		if c.failed {
+			return false
+		}
+	}
+	return true
+}
+
+// expect is that of joined.
+func (b *bundle) expect(c *call, i int) {
+	v, ok := c.opened[0].value.(expecter)
+	if !ok {
+		return
+	}
+	defer c.recover()
+	b.shared = b.shared[:0]
+	for n := i; n < min(i+prefetchKeys, len(b.members)) && b.keys[n] == b.keys[i]; n++ {
+		m := &b.members[n]
+		b.shared = m.row.appendMember(b.shared, b.words[m.from:m.to])
+	}
+	v.Expect(b.shared)
+}
+
+// fail gives each member the error that the call has replied.
+func (b *bundle) fail(w *resp.Writer) {
+	size := w.Len()
+	for i := range b.members {
+		if i > 0 {
+			w.Raw(w.Bytes()[:size])
+		}
+		b.members[i].end, b.members[i].failed = w.Len(), true
+	}
+}
+
+// executed records the members after the end of the transaction.
+func (b *bundle) executed(c *call, took time.Duration) {
+	if b.keys = c.keys; c.failed {
+		b.fail(c.w)
+	}
+	mark := 0
+	for i := range b.members {
+		m := b.next(c, i)
+		c.failed = m.failed && mark < c.w.Len()
+		c.wk.executed(c, took, mark)
+		mark = m.end
+	}
+}
+
+// put adds the commands to a request.
+func (b *bundle) put(l *letter) {
+	l.put(len(b.members))
+	for _, m := range b.members {
+		l.putWords(b.words[m.from:m.to])
+	}
+}
+
+// readBundle reads what put has written.
+func (s *Server) readBundle(l *letter) *bundle {
+	b := new(bundle)
+	for range l.upTo(len(l.words)) {
+		args := l.someWords()
+		if r := s.rowOf(args); r != nil && r.oneKey() && r.has(joins) {
+			b.add(r, args)
+		} else {
+			l.bad = true
+		}
+	}
+	if len(b.members) == 0 {
+		l.bad = true
+		b.add(s.table.byName["ping"], ping)
+	}
+	return b
+}
+
+// putResults adds where the replies end.
+func (b *bundle) putResults(l *letter) {
+	for _, m := range b.members {
+		l.put(m.end, bit(m.failed))
+	}
+}
+
+// takeResults reads what putResults has written. size is that of all replies.
+func (b *bundle) takeResults(l *letter, size int) {
+	for i := range b.members {
+		b.members[i].end, b.members[i].failed = l.upTo(size), l.flag()
+	}
+}
