@@ -98,6 +98,9 @@ type frameReader struct {
 	at      int    // number of bytes that have arrived
 	sum     uint32 // of the header
 	want    uint32
+
+	lends bool    // payloads are in buffers, which the caller may give back
+	lent  *[]byte // that of the last frame, or nil
 }
 
 func newFrameReader(r io.Reader, limit int) *frameReader {
@@ -156,6 +159,12 @@ func (fr *frameReader) header() error {
 	fr.sum = crc32.Update(0, castagnoli, h[:crcAt])
 	fr.r.Discard(headerSize)
 	fr.begun, fr.size = true, int(size)
+	if fr.lent = nil; fr.lends && fr.size > 0 {
+		if fr.lent = takeBuffer(fr.size); fr.lent != nil {
+			fr.payload = *fr.lent
+			return nil
+		}
+	}
 	if fr.size > smallPayload {
 		fr.payload = make([]byte, min(fr.size, firstPart))
 		return nil

@@ -37,6 +37,7 @@ type outbox struct {
 type chunk struct {
 	b      []byte
 	frames int
+	lent   *[]byte // has b, or is nil
 }
 
 const (
@@ -53,8 +54,9 @@ func newOutbox(most int64) *outbox { return &outbox{most: most} }
 // parcel is a frame on its way into an outbox.
 type parcel struct {
 	frame
-	chunk []byte // its own chunk, which is made before any lock is taken; nil for a small frame
-	due   bool   // a function that was given to soon adds it
+	chunk []byte  // its own chunk, which is made before any lock is taken; nil for a small frame
+	lent  *[]byte // has chunk, or is nil
+	due   bool    // a function that was given to soon adds it
 }
 
 // late is what enters the queue only when it is about to be written: the frame of a function that was given to soon,
@@ -66,7 +68,12 @@ type late struct {
 
 func wrap(f frame) parcel {
 	p := parcel{frame: f}
-	if p.size() > chunkSize {
+	if p.size() <= chunkSize {
+		return p
+	}
+	if p.lent = takeBuffer(p.size()); p.lent != nil {
+		p.chunk = appendFrame((*p.lent)[:0], f)
+	} else {
 		p.chunk = appendFrame(make([]byte, 0, p.size()), f)
 	}
 	return p
@@ -153,7 +160,7 @@ func (o *outbox) gather() {
 // append adds a frame to the queue. The caller must hold mu.
 func (o *outbox) append(p *parcel) {
 	if p.chunk != nil {
-		o.queue = append(o.queue, chunk{p.chunk, 1})
+		o.queue = append(o.queue, chunk{p.chunk, 1, p.lent})
 		return
 	}
 	if n := len(o.queue); n == 0 || cap(o.queue[n-1].b)-len(o.queue[n-1].b) < p.size() {
@@ -215,7 +222,7 @@ func (o *outbox) take() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, t := range o.taken {
-		if cap(t.b) == chunkSize && len(o.free) < freeChunks {
+		if giveBuffer(t.lent); cap(t.b) == chunkSize && len(o.free) < freeChunks {
 			o.free = append(o.free, t.b[:0])
 		}
 	}

@@ -48,6 +48,7 @@ func (p *session) describe() Inbound {
 func (p *session) run(rw net.Conn) {
 	c := p.s.o.Host.carry(rw, p)
 	p.r = newFrameReader(c, p.s.o.MaxFrame)
+	p.r.lends = true
 	p.mu.Lock()
 	p.carried = c
 	if p.closed {
@@ -169,7 +170,7 @@ func (p *session) call(f frame) bool {
 	}
 	a := &p.asked[0]
 	p.asked = p.asked[1:]
-	a.p, a.id, a.size = p, f.id, size
+	a.p, a.id, a.size, a.request = p, f.id, size, p.r.lent
 	p.s.o.Handler.Handle(p.who, p.age.born(f.stamp, p.s.o.Now()), f.payload, a.answer)
 	return true
 }
@@ -187,6 +188,7 @@ type asked struct {
 	p        *session
 	id       uint64
 	size     int64
+	request  *[]byte // may be nil
 	answered atomic.Bool
 }
 
@@ -207,5 +209,7 @@ func (a *asked) answer(payload []byte, err error) {
 	if !p.out.add(f) {
 		p.close()
 	}
+	giveBuffer(a.request)
+	a.request = nil
 	p.running.Done()
 }
