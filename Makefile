@@ -27,14 +27,14 @@ integration: ## tests with real processes: redis-cli, redis-benchmark, go-redis
 soak: ## the long forms of all tests
 	./check.sh --soak
 
-sim: ## one simulated run with its trace: make sim SEED=7, and LOGS=1 for one with logs
-	go test ./sim -count=1 -v -run 'TestSeed$$' -seed $(SEED) $(if $(LOGS),-logs)
+sim: ## one simulated run with its trace: make sim SEED=7, with LOGS=1 for one with logs, or CONTEST=1
+	go test ./sim -count=1 -v -run 'TestSeed$$' -seed $(SEED) $(if $(LOGS),-logs) $(if $(CONTEST),-contest)
 
 sim-story: ## a change of the ring, as docs/membership.md explains it
 	@go test ./sim -count=1 -v -run 'TestStory$$' -story | sed '/^===/d;/^---/,$$d'
 
-sim-long: ## 1,500 simulated runs without logs, and as many with; SEEDS and FIRST choose others
-	go test ./sim -count=1 -v -timeout 90m -run 'TestSeeds(WithLogs)?$$' -seeds $(or $(SEEDS),1500) -first $(or $(FIRST),0)
+sim-long: ## 1,500 simulated runs of each kind; SEEDS and FIRST choose others
+	go test ./sim -count=1 -v -timeout 90m -run 'Test(Seeds|SeedsWithLogs|Contests)$$' -seeds $(or $(SEEDS),1500) -first $(or $(FIRST),0)
 
 FUZZTIME ?= 60s
 fuzz: ## every fuzz test in turn, FUZZTIME each

@@ -39,6 +39,9 @@ var planted = []struct {
 	{"an owner without its log counts", inLogs(exact.Faults{LostCounts: true}), brokenLogs, 400},
 	{"the logs use one ring during a change", inLogs(exact.Faults{OneRing: true}), brokenLogs, 400},
 	{"a key enters the log with the leader's value", inLogs(exact.Faults{NoPlainCheck: true}), brokenLogs, 400},
+	{"a key enters the log in one write", inLogs(exact.Faults{NoClaim: true}), brokenLogs, 400},
+	{"a plain SET stays beside the log", inLogs(exact.Faults{NoSync: true}), brokenLogs, 400},
+	{"a restart forgets promises", inLogs(exact.Faults{Forgetful: true}), brokenLogs, 400},
 }
 
 // brokenLogs are what the checks say of faults in the logs.
@@ -47,7 +50,9 @@ var brokenLogs = []string{"not linearizable", "missed", "went back"}
 // inLogs plants faults in the logs of a cluster with strict quorums.
 func inLogs(f exact.Faults) func(*Options) {
 	return func(o *Options) {
-		*o = OptionsWithLogs(o.Seed)
+		if *o = OptionsOfAContest(o.Seed); f.LostCounts || f.OneRing {
+			*o = OptionsWithLogs(o.Seed)
+		}
 		o.Sloppy, o.Pace, o.Bugs.Logs = false, 400*time.Millisecond, f
 		if o.Wipes, o.Changes = f.LostCounts, f.OneRing; f.LostCounts {
 			o.Overlap, o.Nodes, o.N, o.R, o.W = true, 3, 3, 2, 2

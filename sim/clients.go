@@ -77,6 +77,12 @@ func (x *clients) draw() *operation {
 	if x.c.o.Logs && w.one(2) {
 		return x.object()
 	}
+	if x.c.o.Contest && w.one(3) {
+		return x.pair(fmt.Sprint("m", x.spell()%2))
+	}
+	if x.c.o.Contest {
+		return x.register(fmt.Sprint("rare", x.spell()%50))
+	}
 	total := 0
 	for _, s := range keySorts {
 		total += s.weight
@@ -99,6 +105,9 @@ func (x *clients) draw() *operation {
 	}
 	panic("unreachable")
 }
+
+// spell returns a number that chooses the keys of a contest. Each is new at first, and gets a few dozen operations.
+func (x *clients) spell() int { return int(x.c.w.now / (100 * time.Millisecond)) }
 
 func (x *clients) value() string {
 	x.count++

@@ -29,6 +29,7 @@ type Options struct {
 	Changes   bool          // members join and leave
 	Long      bool          // the coordinator does not use its quick ways
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
+	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
 	MostSpent int           // number of entries in a version vector that no value needs and that are kept
 	Bugs      Bugs          // planted faults
 	Trace     io.Writer     // gets the trace, if not nil
@@ -56,6 +57,13 @@ func OptionsWithLogs(seed uint64) Options {
 	if o.Logs, o.Think = true, o.Think/2; seed/8%4 == 3 {
 		o.Nodes, o.N, o.R, o.W = max(o.Nodes, 5), 5, 3, 3
 	}
+	return o
+}
+
+// OptionsOfAContest is OptionsWithLogs for a short run in which leaders depose one another all the time.
+func OptionsOfAContest(seed uint64) Options {
+	o := OptionsWithLogs(seed)
+	o.Contest, o.Lull, o.Think, o.Work, o.Pace = true, false, 12*time.Millisecond, 3*time.Second, 300*time.Millisecond
 	return o
 }
 

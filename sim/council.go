@@ -267,6 +267,9 @@ func (n *node) view(of *news) *replication.View {
 		Moving: of.rings.Target != nil, Gone: of.rings.Decision.Gone,
 		Followed: n.w.one(2), // this changes only how soon older decisions are rejected
 	}
+	if n.o.Contest {
+		v.Primary = func(uint16) ring.ID { return n.id }
+	}
 	for _, id := range of.members {
 		v.Members = append(v.Members, replication.Member{ID: id})
 	}

@@ -60,6 +60,9 @@ func (x *clients) object() *operation {
 	if w.one(2) { // some must be busy
 		key = all[x.c.o.Seed%uint64(len(all))]
 	}
+	if x.c.o.Contest {
+		key = all[x.spell()%len(all)]
+	}
 	o, kind := &operation{verb: size, keys: []string{key}}, typeOf(key)
 	switch n := w.chance.IntN(40); {
 	case n < 20:

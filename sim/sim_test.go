@@ -16,6 +16,7 @@ var (
 	seeds      = flag.Int("seeds", 0, "how many seeds TestSeeds runs; 0: as many as are short")
 	wipes      = flag.Bool("wipes", false, "with -seed: disks are wiped more often, as where faults are planted")
 	withLogs   = flag.Bool("logs", false, "with -seed: the slots have logs")
+	contest    = flag.Bool("contest", false, "with -seed: as in TestContests")
 	plantedToo = flag.Bool("planted", false, "look for planted faults under the race detector, too")
 	first      = flag.Uint64("first", 0, "the first one of them")
 )
@@ -27,6 +28,9 @@ func TestSeeds(t *testing.T) { runSeeds(t, OptionsOf, shortRun) }
 // TestSeedsWithLogs is TestSeeds for clusters whose slots have logs: the histories of counters and collections are
 // linearizable, and so are those of strings with strict quorums.
 func TestSeedsWithLogs(t *testing.T) { runSeeds(t, OptionsWithLogs, max(shortRun/4, 2)) }
+
+// TestContests is TestSeedsWithLogs with commands through all owners, each of which wants to lead.
+func TestContests(t *testing.T) { runSeeds(t, OptionsOfAContest, max(shortRun/8, 1)) }
 
 // TestSeedsThatHaveFailed runs those that docs/BUGS.md names.
 func TestSeedsThatHaveFailed(t *testing.T) {
@@ -117,6 +121,9 @@ func report(t *testing.T, o *Options, r *Result) {
 	if o.Logs {
 		logs = " LOGS=1"
 	}
+	if o.Contest {
+		logs = " CONTEST=1"
+	}
 	t.Errorf("%v%s\nthe end of its trace:\n%s(make sim SEED=%d%s shows all of it)", o, text, r.Tail, o.Seed, logs)
 }
 
@@ -128,6 +135,9 @@ func TestSeed(t *testing.T) {
 	o := OptionsOf(uint64(*oneSeed))
 	if *withLogs {
 		o = OptionsWithLogs(o.Seed)
+	}
+	if *contest {
+		o = OptionsOfAContest(o.Seed)
 	}
 	o.Trace = os.Stdout
 	if *wipes {
