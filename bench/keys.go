@@ -6,7 +6,9 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -75,6 +77,9 @@ func (c *commands) appendOther(dst []byte, command string, i int) []byte {
 		c.other = bytes.Fields([]byte(strings.Replace(command, "KEY", strings.Repeat("k", keyLen), 1)))
 	}
 	putKey(c.other[1][1:1+keyLen], i)
+	if string(c.other[0]) == "ZADD" { // a new score, so that it changes something
+		c.other[2] = strconv.AppendInt(c.other[2][:0:0], rand.Int64N(1e6), 10)
+	}
 	return appendCommand(dst, c.other...)
 }
 

@@ -13,6 +13,7 @@ import (
 
 // options holds the command line.
 type options struct {
+	before    string
 	args      []string          // as given
 	settings  map[string]string // values of all flags
 	workloads []string          // empty means all
@@ -88,6 +89,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 func generalFlags(fs *flag.FlagSet, o *options) {
 	fs.StringVar(&o.results, "results", "bench/results", "write the JSON files below this `directory`")
 	fs.IntVar(&o.rounds, "rounds", 0, "rounds of every workload; 0 means the default of each")
+	fs.StringVar(&o.before, "before", "", "measure this `binary` of an earlier version, too")
 	fs.StringVar(&o.rldb, "rldb", "", "measure this `binary` instead of building one")
 	fs.Var(&value{set: func(s string) error {
 		o.rldbArgs = append(o.rldbArgs, strings.Fields(s))

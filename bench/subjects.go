@@ -38,7 +38,7 @@ func (b *bench) redises(more ...string) (all []subject) {
 	return all
 }
 
-// rldbs returns one rldb for each of -rldb-args, with more arguments before them.
+// rldbs returns one rldb for each of -rldb-args, with more arguments before them, and that of -before.
 func (b *bench) rldbs(more ...string) (all []subject) {
 	for _, its := range b.opt.rldbArgs {
 		more := slices.Concat(more, its)
@@ -50,6 +50,10 @@ func (b *bench) rldbs(more ...string) (all []subject) {
 			args: func(n node) ([]string, error) {
 				return append([]string{"--bind", "127.0.0.1", "--port", n.port(), "--maxclients", b.maxClients()}, more...), nil
 			}})
+	}
+	if b.opt.before != "" {
+		all = append(all, all[0])
+		all[len(all)-1].name, all[len(all)-1].path = "rldb before", b.opt.before
 	}
 	return all
 }
