@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rldb/rldb/replication/replica"
@@ -180,15 +181,16 @@ func (b *bundle) executed(c *call, took time.Duration) {
 
 // put adds the commands to a request.
 func (b *bundle) put(l *letter) {
+	l.words = slices.Grow(l.words, len(b.words))
 	l.put(len(b.members))
 	for _, m := range b.members {
 		l.putWords(b.words[m.from:m.to])
 	}
 }
 
-// readBundle reads what put has written.
-func (s *Server) readBundle(l *letter) *bundle {
-	b := new(bundle)
+// read reads what put has written.
+func (b *bundle) read(s *Server, l *letter) {
+	b.members, b.words = b.members[:0], b.words[:0]
 	for range l.upTo(len(l.words)) {
 		args := l.someWords()
 		if r := s.rowOf(args); r != nil && r.oneKey() && r.has(joins) {
@@ -201,7 +203,6 @@ func (s *Server) readBundle(l *letter) *bundle {
 		l.bad = true
 		b.add(s.table.byName["ping"], ping)
 	}
-	return b
 }
 
 // putResults adds where the replies end.

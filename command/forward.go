@@ -28,7 +28,7 @@ type letter struct {
 
 var errLetter = errors.New("another node has sent a malformed command or result")
 
-func newLetter() *letter { return &letter{numbers: make([]byte, 0, 24), words: make([][]byte, 1, 8)} }
+func newLetter() *letter { return &letter{numbers: make([]byte, 0, 64), words: make([][]byte, 1, 8)} }
 
 func openLetter(words [][]byte) letter {
 	if len(words) == 0 {

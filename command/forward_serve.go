@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"math"
+	"sync"
 	"time"
 
 	"github.com/rldb/rldb/engine"
@@ -20,7 +21,6 @@ type served struct {
 	exec    exec // has the call. Only forExec uses the rest
 	session resp.Session
 	client  client
-	txn     replica.Txn
 	request coordinator.Call
 	from    ring.ID
 	done    func(result [][]byte, pos engine.Position, err error)
@@ -28,6 +28,32 @@ type served struct {
 	woken     woken
 	waits     *waitFor   // the command has found nothing
 	libraries []*library // that differ from this node's
+
+	memory servedMemory
+}
+
+// servedMemory is what a served command keeps for the next one.
+type servedMemory struct {
+	txn       *replica.Txn
+	bundle    bundle
+	reply     []byte
+	keys, pos []int
+}
+
+// spareServed has served commands that have ended.
+var spareServed = sync.Pool{New: func() any { return &served{memory: servedMemory{txn: new(replica.Txn)}} }}
+
+// free keeps a simple command's memory after its end. Others may still refer to the client of another one.
+func (x *served) free() {
+	c, m := x.call, x.memory
+	if x.kind == forExec || !c.row.has(joins) || cap(c.w.Bytes()) > keepArgs {
+		return
+	}
+	clear(m.bundle.words)
+	m.reply, m.keys, m.pos = c.w.Bytes()[:0], c.keys[:0], c.pos[:0]
+	*x = served{}
+	x.memory = m
+	spareServed.Put(x)
 }
 
 // Serve starts a command that another node has forwarded: see exact.Options.Serve.
@@ -56,11 +82,11 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 
 // newServed reads a request.
 func (s *Server) newServed(request [][]byte) (*served, error) {
-	l, x := openLetter(request), new(served)
-	c, cl := &x.exec.call, &x.client
+	l, x := openLetter(request), spareServed.Get().(*served)
+	c, cl, m := &x.exec.call, &x.client, &x.memory
 	x.kind, x.call, cl.s = l.upTo(forDatabase), c, &x.session
-	*c = call{w: resp.NewWriter(max(l.upTo(3), 2), nil), s: cl.s, cl: cl, srv: s, txn: &x.txn, served: x, wall: time.Now(),
-		view: s.topology.Load(), database: uint8(l.upTo(replica.Databases - 1))}
+	*c = call{w: resp.NewWriter(max(l.upTo(3), 2), m.reply), s: cl.s, cl: cl, srv: s, txn: m.txn, served: x,
+		keys: m.keys, pos: m.pos, wall: time.Now(), view: s.topology.Load(), database: uint8(l.upTo(replica.Databases - 1))}
 	c.now = s.store.Now(c.wall)
 	cl.selected.Store(uint32(c.database))
 	cl.mark(markNoTouch, l.flag())
@@ -75,7 +101,8 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	case forExec:
 		x.readExec(&l)
 	case forBundle:
-		c.bundle = s.readBundle(&l)
+		c.bundle = &m.bundle
+		c.bundle.read(s, &l)
 		c.row, c.args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
 	case forWoken:
 		x.woken = woken{key: l.upTo(math.MaxInt32), kind: record.Type(l.number()), gone: string(l.word())}
@@ -181,7 +208,10 @@ func (x *served) Done(t *replica.Txn) {
 		srv.store.Changed(int64(t.Changes()))
 		places := srv.waits.placesOf(t)
 		result := x.result(srv.waits.unwatch(places, x.from))
-		srv.wakeAt(places, func() { x.done(result, pos, nil) })
+		srv.wakeAt(places, func() {
+			x.done(result, pos, nil)
+			x.free()
+		})
 	}
 }
 

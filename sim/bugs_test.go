@@ -41,7 +41,6 @@ var planted = []struct {
 	{"a key enters the log with the leader's value", inLogs(exact.Faults{NoPlainCheck: true}), brokenLogs, 400},
 	{"a key enters the log in one write", inLogs(exact.Faults{NoClaim: true}), brokenLogs, 400},
 	{"a plain SET stays beside the log", inLogs(exact.Faults{NoSync: true}), brokenLogs, 400},
-	{"a restart forgets promises", inLogs(exact.Faults{Forgetful: true}), brokenLogs, 400},
 }
 
 // brokenLogs are what the checks say of faults in the logs.

@@ -144,7 +144,7 @@ func (s *slot) redirected(by, via ring.ID) {
 // send has another owner, or this node, run the first of some jobs.
 func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 	id := l.batchID.Add(1)
-	b := binary.AppendUvarint(binary.AppendUvarint([]byte{kindRun, version}, id), uint64(slot))
+	b := binary.AppendUvarint(binary.AppendUvarint(append(make([]byte, 0, 128*len(jobs)), kindRun, version), id), uint64(slot))
 	sent := 0
 	for _, j := range jobs {
 		before := len(b)

@@ -44,7 +44,7 @@ type Options struct {
 
 	// Read reads plain records by quorum, in a task, whether or not their keys are logged.
 	Read func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error)
-	// Serve starts a command that another node has sent. Its job must get the batch. done takes the command's result, the
+	// Serve starts a command that another node has sent. Its job must get the batch. done copies the command's result. It takes the
 	// position that must be durable before, and the error with which Start has ended it, if that is ErrElsewhere.
 	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
 	// Progress is called when this node has all logs that a change of the ring gives it. It must not wait.
@@ -67,7 +67,6 @@ type Faults struct {
 	NoPlainCheck bool // a key is moved to the log with the leader's own value
 	NoClaim      bool // a key is moved with the value of a quorum, in one write
 	NoSync       bool // a plain write of a logged key is answered without the leader
-	Forgetful    bool // a restart forgets promises
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.

@@ -20,7 +20,7 @@ type Batch struct {
 	id      batchID
 	refused atomic.Bool             // no more of its jobs may run
 	via     atomic.Pointer[ring.ID] // the owner that leads instead
-	results []result
+	results [][]byte                // encoded
 	pos     []engine.Position
 	left    atomic.Int32
 
@@ -51,15 +51,15 @@ func (b *Batch) refuse(via ring.ID) {
 func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
 	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
 	slot := uint16(r.Below(engine.Slots))
-	for r.More() && len(b.results) < batchJobs {
-		b.results = append(b.results, result{r.Below(int(ops)), r.Number(), r.Words()}) // not yet a result
+	var jobs []result
+	for r.More() && len(jobs) < batchJobs {
+		jobs = append(jobs, result{r.Below(int(ops)), r.Number(), r.Words()}) // not yet a result
 	}
 	if err := r.End(); err != nil {
 		answer(nil, err)
 		return
 	}
-	jobs := slices.Clone(b.results)
-	b.pos = make([]engine.Position, len(jobs))
+	b.results, b.pos = make([][]byte, len(jobs)), make([]engine.Position, len(jobs))
 	b.left.Store(int32(len(jobs)) + 1)
 	l.mu.Lock()
 	l.batches[b.id] = b
@@ -108,8 +108,16 @@ func (b *Batch) ended(i int, r result, err error) {
 	default:
 		r = result{code: failed, words: [][]byte{[]byte("ERR " + err.Error())}}
 	}
-	b.results[i] = r
+	b.results[i] = r.encode()
 	b.jobDone()
+}
+
+func (r result) encode() []byte {
+	size := 16
+	for _, w := range r.words {
+		size += len(w) + 4
+	}
+	return slotlog.AppendWords(binary.AppendUvarint(append(make([]byte, 0, size), byte(r.code)), r.number), r.words)
 }
 
 // jobDone answers after the last job, when what the jobs have seen is durable here.
@@ -126,9 +134,9 @@ func (b *Batch) jobDone() {
 		}
 		for i, r := range b.results {
 			if err != nil && b.pos[i] != 0 {
-				r = result{code: failed, words: [][]byte{[]byte(ErrInDoubt.Text)}}
+				r = result{code: failed, words: [][]byte{[]byte(ErrInDoubt.Text)}}.encode()
 			}
-			out = slotlog.AppendWords(binary.AppendUvarint(append(out, byte(r.code)), r.number), r.words)
+			out = append(out, r...)
 		}
 		b.l.mu.Lock()
 		b.out = out

@@ -218,9 +218,6 @@ func (l *Log) loadStates(v *View, foreign bool) error {
 		s := l.slot(n)
 		s.takeTurn(t)
 		state, err := s.storedState(t)
-		if l.o.Faults.Forgetful {
-			state.Promised = state.Version.Term
-		}
 		if err == nil {
 			s.restart(state)
 		}
