@@ -1,0 +1,20 @@
+package system
+
+import (
+	"errors"
+	"io"
+	"net"
+	"time"
+)
+
+// Notify sends a state, such as READY=1, to the socket that systemd names in NOTIFY_SOCKET.
+func Notify(socket, state string) error {
+	c, err := net.Dial("unixgram", socket)
+	if err != nil {
+		return err
+	}
+	if err = c.SetDeadline(time.Now().Add(time.Second)); err == nil {
+		_, err = io.WriteString(c, state)
+	}
+	return errors.Join(err, c.Close())
+}
