@@ -25,7 +25,7 @@ func (c *Catalog) ParseFile(name string, data []byte, allChannels bool) ([]*User
 		if len(all) == 0 || all[0][0] == '#' {
 			continue
 		}
-		u, err := c.parseLine(all, allChannels)
+		u, err := c.ParseLine(all, allChannels)
 		if err == nil && seen[u.Name] {
 			err = fmt.Errorf("Duplicate user '%.128s' found", u.Name)
 		}
@@ -45,18 +45,19 @@ func (c *Catalog) ParseFile(name string, data []byte, allChannels bool) ([]*User
 
 //lint:file-ignore ST1005 the texts of errors are those of Redis
 
-// parseLine returns the user that the words of a line describe.
-func (c *Catalog) parseLine(all []string, allChannels bool) (*User, error) {
+// ParseLine returns the user that the words of a line describe. The error shows no password.
+func (c *Catalog) ParseLine(all []string, allChannels bool) (*User, error) {
 	if len(all) < 2 || all[0] != "user" {
 		return nil, errors.New("a line should start with the word user, followed by a name")
 	}
 	u, err := c.Edit(all[1], nil, all[2:], allChannels)
 	if e, ok := errors.AsType[*RuleError](err); ok {
-		if strings.ContainsAny(e.Rule[:1], "+-~%&") {
+		if strings.IndexAny(e.Rule, "+-~%&") == 0 {
 			return nil, fmt.Errorf("Error in applying operation '%.128s': %w", e.Rule, e.Err)
 		}
 		first, _, _ := strings.Cut(e.Rule, " ") // it may be a password, so only its place is shown
-		return nil, fmt.Errorf("word %d is not a valid rule: %w", 3+slices.Index(all[2:], first), e.Err)
+		begins := func(word string) bool { return word == first || word == e.Rule }
+		return nil, fmt.Errorf("word %d is not a valid rule: %w", 3+slices.IndexFunc(all[2:], begins), e.Err)
 	}
 	return u, err
 }

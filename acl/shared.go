@@ -116,7 +116,7 @@ func (x *Users) parseState(all []string) (s state, err error) {
 	if all[1] == "deleted" && len(all) == 3 && s.name != Default {
 		return s, nil
 	}
-	if s.user, err = x.catalog.parseLine(all[1:], false); err != nil {
+	if s.user, err = x.catalog.ParseLine(all[1:], false); err != nil {
 		return s, fmt.Errorf("user %.128q: %w", s.name, err)
 	}
 	return s, nil

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// table finds rows by name. It is built once and never changes.
+// table finds rows by name. It does not change once clients are served.
 type table struct {
 	byName map[string]*row
 	rows   []*row // sorted by name
@@ -91,6 +91,15 @@ func (t *table) find(name []byte) *row {
 		buf[i] = c
 	}
 	return t.byName[string(buf[:len(name)])]
+}
+
+// RemoveCommand makes a command unknown to clients and scripts, and reports whether there is such a command.
+// It must be called before the first client connects.
+func (s *Server) RemoveCommand(name string) bool {
+	t, name := s.table, strings.ToLower(name)
+	delete(t.byName, name)
+	t.rows = slices.DeleteFunc(t.rows, func(r *row) bool { return r.name == name })
+	return slices.ContainsFunc(allRows(), func(r row) bool { return r.name == name })
 }
 
 // lookup returns the row of a command or of its subcommand. r is nil if the command is unknown. sub

@@ -40,6 +40,38 @@ func (s *Server) UseACLFile(name string, f File) error {
 	return err
 }
 
+// UserLine is a user directive of the configuration.
+type UserLine struct {
+	Source string // where it is, for errors
+	Name   string
+	Rules  []string
+}
+
+// UseUsers replaces all users with those of the configuration. If that has no default user, it gets
+// requirepass. UseUsers must be called before KeepUsers.
+func (s *Server) UseUsers(lines []UserLine) error {
+	x, set := &s.users, s.Settings()
+	all := []*acl.User{x.catalog.DefaultUser(set.RequirePass)}
+	var faults []error
+	for _, l := range lines {
+		switch u, err := x.catalog.ParseLine(append([]string{"user", l.Name}, l.Rules...), set.AllChannels); {
+		case err != nil:
+			faults = append(faults, fmt.Errorf("%s: %w", l.Source, err))
+		case u.Name != acl.Default:
+			all = append(all, u)
+		case u.On && u.NoPass && set.RequirePass != "":
+			faults = append(faults, fmt.Errorf("%s: default has nopass, which would turn requirepass off: remove one of them", l.Source))
+		default:
+			all[0] = u
+		}
+	}
+	if len(faults) > 0 {
+		return errors.Join(faults...)
+	}
+	_, err := x.Replace(all, false)
+	return err
+}
+
 // KeepUsers loads the users that the members of a cluster share, and saves them after each change. It must be
 // called before the first client connects.
 func (s *Server) KeepUsers(f File) error {
