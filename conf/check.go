@@ -11,7 +11,7 @@ func clashes(c *Config) []clash {
 	add := func(reason string, keys ...string) { found = append(found, clash{keys: keys, reason: reason}) }
 
 	if len(c.Bind) == 0 && c.UnixSocket == "" {
-		add("there is nothing to listen on: set an address or a unixsocket", "bind", "unixsocket")
+		add("there is nothing to listen on: set an address and a port, or a unixsocket", "bind", "unixsocket")
 	}
 	if len(c.Bind) == 0 && c.TLSPort != 0 {
 		add("a TLS port needs an address to listen on", "tls-port", "bind")
@@ -114,6 +114,9 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 			add(fmt.Sprintf("is %d unless it is set, %d above the port, and ports end at %d: set it, or choose a port up to %d",
 				derived.port, derived.above, maxPort, maxPort-derived.above), derived.key, "port")
 		}
+	}
+	if c.Endpoint == "hostname" && c.Hostname == "" {
+		add("hostname needs cluster-announce-hostname", "cluster-preferred-endpoint-type", "cluster-announce-hostname")
 	}
 	if c.TLSCluster && (c.TLSCert == "" || c.TLSKey == "" || c.TLSCA == "") {
 		add("needs tls-cert, tls-key and tls-ca", "tls-cluster", "tls-cert", "tls-key", "tls-ca")

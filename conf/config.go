@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"time"
 )
 
@@ -24,6 +25,8 @@ type Config struct {
 	Requirepass   Secret // password for AUTH; "" for none
 
 	ACLFile          string // path; "" for none
+	Users            []User // of user directives; none if there is an ACLFile
+	Removed          []RemovedCommand
 	ACLPubsubDefault string // "allchannels" or "resetchannels"
 	ACLLogMaxLen     int    // most entries
 	MasterUser       string // see [Config.Login]
@@ -97,19 +100,48 @@ type Config struct {
 	ClusterNudge   bool          // tell clients with an old slot map to renew it
 	SlotsReplicas  bool          // CLUSTER SLOTS lists all owners
 
+	AdvertiseTLSPort int    // TLS port for clients; 0 for the one that is open
+	Hostname         string // for clients, beside the host of Advertise; "" for none
+	Endpoint         string // "ip" or "hostname": whether clients are sent to Advertise or to Hostname
+
+	PIDFile    string // path; "" for none
+	Supervised string // "no", "systemd" or "auto"
+
 	SlowlogLogSlowerThan    int    // microseconds; see the table
 	SlowlogMaxLen           int    // most entries
 	LatencyMonitorThreshold int    // milliseconds; 0 for none
 	MetricsPort             int    // TCP port of the Prometheus metrics; 0 for none
 	LogLevel                string // "debug", "info", "warn" or "error"; see [Config.Level]
+	logVerbose              bool   // loglevel was set to verbose
+	LogFile                 string // path; "" for standard error
 	LogFormat               string // "text" or "json"
 	RedisVersion            string // the version in HELLO and INFO
 
 	// Facts about this process. No source can set them.
 
 	File          string // absolute path of the config file; "" if there is none
+	RedisConf     bool   // that file is a redis.conf, not JSON
+	NotifySocket  string // where systemd waits for messages; "" if the node is not supervised
 	WorkDir       string // working directory
 	MachineMemory int64  // bytes of memory this process may use; 0 if unknown
+
+	// What the node should log when it starts.
+
+	Ignored []string // names of the directives that were given and have no effect, each once
+	Notes   []string // decisions that the user may not expect
+}
+
+// User is a user directive. Its rules have not been checked.
+type User struct {
+	Source string // as in [Fault]
+	Name   string
+	Rules  []Secret
+}
+
+// RemovedCommand is a command that clients must not have. Its name has not been checked.
+type RemovedCommand struct {
+	Source string // as in [Fault]
+	Name   string
 }
 
 // BindAddress is one address to listen on.
@@ -209,6 +241,17 @@ func (c *Config) ServesPlain() bool {
 
 // Durable reports whether the engine keeps its data when the node ends.
 func (c *Config) Durable() bool { return c.Engine != "memory" }
+
+// NamedFiles returns the absolute paths of the config file and of the files that keys name.
+func (c *Config) NamedFiles() []string {
+	names := []string{c.File}
+	for r := range rows(tableOf(c)) {
+		if path, ok := r.kind.(filePath); ok {
+			names = append(names, absolute(c.WorkDir, *path.at))
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
 
 // Level returns LogLevel for log/slog.
 func (c *Config) Level() (level slog.Level) {

@@ -6,6 +6,10 @@
 // flags, in this order, and reports all faults at once. While the node runs, [Live] holds the
 // configuration as snapshots, which are replaced and never changed.
 //
+// The config file is JSON or a redis.conf. Flags and the lines of a redis.conf are directives. Those that
+// are not keys are ignored or refused (redis_names.go), and a few get their meaning only together
+// (redis_meaning.go).
+//
 // It must not know the rest of the program. It opens no port, reads no certificate and logs nothing.
 // Its caller passes in arguments, environment, files and the size of the machine.
 //

@@ -27,7 +27,7 @@ func parseEnv(environ []string) environment {
 		}
 		source := "environment " + name
 		if r := findEnv(name); r != nil {
-			e.add(setting{r, source, value})
+			e.add(setting{row: r, source: source, text: value})
 		} else {
 			e.fault(source, "there is no such setting; --help lists them")
 		}

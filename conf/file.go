@@ -15,6 +15,8 @@ import (
 // maxFile is the most bytes of a config file.
 const maxFile = 1 << 20
 
+var errLargeFile = fmt.Errorf("the file is larger than %s", sizeText(maxFile))
+
 // document is the text of a JSON object, and where each value is in it. So a value can be replaced, and
 // everything else stays as the user wrote it.
 type document struct {
@@ -48,7 +50,7 @@ func lineOf(data []byte, offset int) int {
 // parseDocument finds the keys of the JSON object in a file. It allows duplicate keys.
 func parseDocument(file []byte) (*document, error) {
 	if len(file) > maxFile {
-		return nil, lineError{1, fmt.Errorf("the file is larger than %s", sizeText(maxFile))}
+		return nil, lineError{1, errLargeFile}
 	}
 	data, marked := textfile.Decode(file)
 	if line := redisLine(data); line > 0 {
@@ -111,8 +113,7 @@ func invalidAt(data []byte) int {
 	return -1
 }
 
-var errRedisConf = errors.New("this looks like a redis.conf, but rldb's configuration is a JSON object, such as " +
-	`{"port": 7000, "requirepass": "..."}; most settings have the same names: rldb --help lists them`)
+var errRedisConf = errors.New("this looks like a redis.conf, but the name of the file says JSON: rename it")
 
 // redisLine returns the number of the first line with a setting if data looks like a redis.conf, which
 // has a name and a value on each line. Otherwise it returns 0.
@@ -160,7 +161,7 @@ func parseFile(name string, data []byte) found {
 			})
 			continue
 		}
-		f.add(setting{r, source, text})
+		f.add(setting{row: r, source: source, text: text})
 	}
 	return f
 }

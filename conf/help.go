@@ -8,6 +8,7 @@ import (
 const helpHead = `rldb, a key/value database that speaks the Redis protocol.
 
 Usage: rldb [--config FILE] [--KEY VALUE]...
+       rldb [redis-server] [FILE] [--KEY VALUE...]...
        rldb check [--config FILE] [--dir DIR]   (verify the data of a stopped node)
        rldb ping [HOST[:PORT]] [--config FILE]  (check whether a node answers)
 
@@ -17,8 +18,11 @@ variable (RLDB_MAXCLIENTS=500), and a key of the JSON object in the config file
 Write a value that begins with two dashes as --key=--value. CONFIG SET can change
 keys marked "live" while the node runs.
 
+FILE may also be a redis.conf, and each of its directives is a flag. Directives
+without meaning here are listed in the log; those that rldb cannot honour are refused.
+
   --config FILE   read this file first (RLDB_CONFIG)
-  --version       print the version
+  -v, --version   print the version
   -h, --help      print this
 `
 

@@ -159,8 +159,6 @@ type word[T ~string] struct {
 	check func(string) error
 }
 
-func file(at *string) word[string] { return word[string]{at, "a path", isPath} }
-
 func (k word[T]) set(text string) error {
 	err := k.check(text)
 	if err == nil {
@@ -171,6 +169,11 @@ func (k word[T]) set(text string) error {
 func (k word[T]) text() string    { return string(*k.at) }
 func (k word[T]) allowed() string { return k.what }
 func (k word[T]) shapes() shape   { return 0 }
+
+// filePath is the path of a file.
+type filePath struct{ word[string] }
+
+func file(at *string) filePath { return filePath{word[string]{at, "a path", isPath}} }
 
 // directory is the path of a directory, which set makes absolute.
 type directory struct {

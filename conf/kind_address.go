@@ -130,7 +130,7 @@ func (k hostPort) set(text string) error {
 }
 
 func (k hostPort) text() string {
-	if k.at.Port == 0 {
+	if k.at.Port == 0 || k.at.Host == "" {
 		return k.at.Host
 	}
 	return net.JoinHostPort(k.at.Host, strconv.Itoa(k.at.Port))

@@ -201,9 +201,9 @@ func (l *Live) apply(targets []*row, next *Config, keep bool) {
 	defer l.mu.Unlock()
 	old := l.Config()
 	l.current.Store(next)
-	for _, r := range targets {
-		if keep && !r.isFixed() {
-			l.mu.changed[r.name] = r.of(next).text()
+	for r := range rows(tableOf(next)) {
+		if keep && !r.isFixed() && slices.ContainsFunc(targets, r.sharesField) {
+			l.mu.changed[r.name] = r.kind.text()
 		}
 	}
 	for _, f := range l.mu.onChange {

@@ -2,7 +2,6 @@ package conf
 
 import (
 	"errors"
-	"path/filepath"
 	"slices"
 )
 
@@ -14,11 +13,12 @@ var (
 
 // Sources is the input of [Load].
 type Sources struct {
-	Args     []string                          // command line without the program's name
-	Environ  []string                          // as returned by os.Environ
-	ReadFile func(name string) ([]byte, error) // as os.ReadFile
-	Memory   func() int64                      // as [MachineMemory]; nil if unknown
-	Dir      string                            // working directory, for relative paths
+	Args     []string                               // command line without the program's name
+	Environ  []string                               // as returned by os.Environ
+	ReadFile func(name string) ([]byte, error)      // as os.ReadFile
+	Glob     func(pattern string) ([]string, error) // as filepath.Glob
+	Memory   func() int64                           // as [MachineMemory]; nil if unknown
+	Dir      string                                 // working directory, for relative paths
 }
 
 // Load returns the defaults, overridden by the file, the environment and the flags, in this order. The
@@ -31,23 +31,25 @@ func Load(src Sources) (*Config, error) {
 	env := parseEnv(src.Environ)
 
 	l := newLoader(src)
-	file, source := env.file, "environment "+envFile
-	if flags.fileGiven {
-		file, source = flags.file, "flag --config"
-	}
-	if file != "" {
-		l.cfg.File = file
-		if !filepath.IsAbs(file) && src.Dir != "" {
-			l.cfg.File = filepath.Join(src.Dir, file)
-		}
-		if data, err := src.ReadFile(l.cfg.File); err != nil {
-			l.fault(Fault{Source: source, Value: quote(file), Reason: err.Error()})
-		} else {
-			l.apply(parseFile(file, data))
-		}
+	shared := &reading{src: src, dir: src.Dir}
+	if flags.fileSource != "" {
+		l.readFile(flags.file, flags.fileSource, shared)
+	} else {
+		l.readFile(env.file, "environment "+envFile, shared)
 	}
 	l.apply(env.found)
-	l.apply(flags.found)
+	r := reader{found{faults: flags.faults}, shared}
+	for _, d := range flags.directives {
+		r.directive(d, flags.redis || l.cfg.RedisConf && flags.fileSource == "argument")
+	}
+	l.apply(r.found)
+
+	l.redis = flags.redis || l.cfg.RedisConf
+	l.settleNetwork()
+	l.settlePaths()
+	l.settleDurability()
+	l.settleSupervision(src.Environ)
+	l.settleOthers()
 	l.check()
 	if len(l.faults) > 0 {
 		return nil, l.faults
@@ -55,16 +57,42 @@ func Load(src Sources) (*Config, error) {
 	return &l.cfg, nil
 }
 
+// readFile applies the config file, unless its name is empty.
+func (l *loader) readFile(name, source string, shared *reading) {
+	if name == "" {
+		return
+	}
+	l.cfg.File = absolute(l.cfg.WorkDir, name)
+	data, err := shared.src.ReadFile(l.cfg.File)
+	if err != nil {
+		l.fault(Fault{Source: source, Value: quote(name), Reason: err.Error()})
+		return
+	}
+	if l.cfg.RedisConf = isRedisConf(name, data); !l.cfg.RedisConf {
+		l.apply(parseFile(name, data))
+		return
+	}
+	r := reader{reading: shared}
+	r.open = []string{l.cfg.File}
+	r.readRedisConf(name, data)
+	r.open = nil
+	l.apply(r.found)
+}
+
 // setting is a value for a key from one source.
 type setting struct {
 	row    *row
 	source string // as in [Fault]
 	text   string
+
+	directive bool // it is a flag, or a line of a redis.conf
+	redis     bool // it was written for redis-server, and has the meaning that it has there
 }
 
 // found is the settings of one source, and its faults.
 type found struct {
 	settings []setting
+	others   []directive // that are not keys
 	faults   []Fault
 }
 
@@ -91,17 +119,21 @@ type loader struct {
 	bad    map[string]bool   // keys with a fault
 	faults Faults
 	facts  []setting // of fixed keys; they are checked last, because their values depend on other keys
+
+	last   map[string]setting // by key; none for a default
+	others []directive        // that are not keys
+	redis  bool               // Redis's defaults hold
 }
 
 func newLoader(src Sources) *loader {
-	l := &loader{from: map[string]string{}, bad: map[string]bool{}}
+	l := &loader{from: map[string]string{}, bad: map[string]bool{}, last: map[string]setting{}}
 	l.cfg.WorkDir = src.Dir
 	if src.Memory != nil {
 		l.cfg.MachineMemory = src.Memory()
 	}
 	for r := range rows(table) {
 		if !r.isFixed() {
-			l.set(setting{r, "default of " + r.name, r.def})
+			l.set(setting{row: r, source: "default of " + r.name, text: r.def})
 		}
 	}
 	clear(l.from)
@@ -117,7 +149,9 @@ func (l *loader) apply(f found) {
 	for _, fault := range f.faults {
 		l.fault(fault)
 	}
+	l.others = append(l.others, f.others...)
 	for _, s := range f.settings {
+		l.last[s.row.name] = s
 		if s.row.isFixed() {
 			l.facts = append(l.facts, s)
 			continue
@@ -141,7 +175,11 @@ func (l *loader) set(s setting) {
 // those do not have their new value.
 func (l *loader) check() {
 	for _, s := range l.facts {
-		l.set(s)
+		if s.directive {
+			l.settleFact(s)
+		} else {
+			l.set(s)
+		}
 	}
 	for _, c := range clashes(&l.cfg) {
 		if c.given && l.from[c.keys[0]] == "" || slices.ContainsFunc(c.keys, func(key string) bool { return l.bad[key] }) {

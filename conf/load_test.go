@@ -90,7 +90,7 @@ func TestHelpAndVersion(t *testing.T) {
 }
 
 func TestEveryFaultAtOnce(t *testing.T) {
-	src := sources("--config /etc/rldb.json --port 70000 --nope 1 --hz=20 stray --timeout --requirepass a b "+
+	src := sources("--config /etc/rldb.json --port 70000 --nope 1 --hz=x stray --timeout --requirepass a b "+
 		"--maxclients 1 --maxclients 2 -p 1 --tls-cert x --metrics-port 4 --tls-port 4",
 		`{
   "timeout": -1,
@@ -119,7 +119,7 @@ func TestEveryFaultAtOnce(t *testing.T) {
 		`flag --maxclients: is given twice`,
 		`flag "-p": there is no such flag`,
 		`flag --port "70000": argument must be between 0 and 65535 inclusive (allowed: a whole number from 0 to 65535)`,
-		`flag --hz "20": argument must be '10': background work does not depend`,
+		`flag --hz "x": argument couldn't be parsed into an integer`,
 		`flag --tls-cert: a certificate needs its private key: set tls-key`,
 		`flag --metrics-port: is the same port as tls-port`,
 	}
@@ -259,7 +259,7 @@ func utf16le(text string) string {
 
 // A redis.conf is told from broken JSON, and its values are not repeated.
 func TestRedisConf(t *testing.T) {
-	const is = "this looks like a redis.conf, but rldb's configuration is a JSON object"
+	const is = "this looks like a redis.conf, but the name of the file says JSON"
 	for file, want := range map[string]string{
 		"# Redis\n\nport 7000\nrequirepass hush\n": "/etc/rldb.json:3: " + is,
 		"\xef\xbb\xbfrequirepass hush\r\n":         "/etc/rldb.json:1: " + is,

@@ -30,13 +30,7 @@ func (l *Live) Rewrite() error {
 		return nil
 	}
 
-	data, err := l.files.Read(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		data, err = []byte("{}\n"), nil
-	}
-	if err == nil {
-		data, err = edit(data, changed)
-	}
+	data, err := l.edited(changed)
 	if err == nil {
 		err = l.files.Replace(name, data)
 	}
@@ -54,13 +48,28 @@ func (l *Live) Rewrite() error {
 	return nil
 }
 
+// edited returns the config file with the changed keys. A file that was deleted counts as empty.
+func (l *Live) edited(changed map[string]string) ([]byte, error) {
+	c := l.Config()
+	data, err := l.files.Read(c.File)
+	switch missing := errors.Is(err, fs.ErrNotExist); {
+	case err != nil && !missing:
+		return nil, err
+	case c.RedisConf:
+		return editRedisConf(data, changed, c)
+	case missing:
+		data = []byte("{}\n")
+	}
+	return edit(data, changed)
+}
+
 // change replaces data[start:end] by text.
 type change struct {
 	start, end int
 	text       []byte
 }
 
-// edit returns the config file data with the changed keys. It replaces only their values, and adds new
+// edit returns the JSON file data with the changed keys. It replaces only their values, and adds new
 // keys at the end. A file in UTF-16 becomes UTF-8.
 func edit(data []byte, changed map[string]string) ([]byte, error) {
 	d, err := parseDocument(data)
@@ -90,6 +99,7 @@ func edit(data []byte, changed map[string]string) ([]byte, error) {
 			delete(values, r.name)
 		}
 	}
+	maps.DeleteFunc(values, func(key string, _ []byte) bool { return find(key).shows != "" })
 	if len(values) > 0 {
 		changes = append(changes, d.adding(values))
 	}

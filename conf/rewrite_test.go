@@ -232,7 +232,7 @@ func FuzzFile(f *testing.F) {
 				t.Errorf("a fault without a place: %+v", fault)
 			}
 		}
-		_, err := Load(Sources{Args: []string{"--config", "f"}, ReadFile: func(string) ([]byte, error) { return data, nil }})
+		_, err := Load(Sources{Args: []string{"--config", "f.json"}, ReadFile: func(string) ([]byte, error) { return data, nil }})
 		if err != nil {
 			return
 		}
@@ -240,7 +240,7 @@ func FuzzFile(f *testing.F) {
 		if err != nil {
 			t.Fatalf("a file that loads cannot be rewritten: %v", err)
 		}
-		c, err := Load(Sources{Args: []string{"--config", "f"}, ReadFile: func(string) ([]byte, error) { return out, nil }})
+		c, err := Load(Sources{Args: []string{"--config", "f.json"}, ReadFile: func(string) ([]byte, error) { return out, nil }})
 		if err != nil || texts(c)["timeout"] != "77" || c.LogLevel != "warn" {
 			t.Fatalf("rewritten to %q: %v", out, err)
 		}

@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"math"
@@ -12,6 +13,7 @@ import (
 type row struct {
 	name   string // Redis's own, if Redis has the key
 	alias  string // a second name, or ""
+	shows  string // the key whose field it shows in another form, or ""
 	def    string // the default, as text; "" for a fixed key
 	live   bool   // CONFIG SET can change it
 	waits  bool   // the change waits for a disk: see Live.Guard
@@ -39,7 +41,9 @@ func tableOf(c *Config) []section {
 		{"Engines", engineKeys(c)},
 		{"Encodings (what OBJECT ENCODING shows; the data does not depend on them)", encodingKeys(c)},
 		{"Cluster", clusterKeys(c)},
+		{"Addresses in a cluster, by Redis's names", announceKeys(c)},
 		{"Monitoring", monitoringKeys(c)},
+		{"Process", processKeys(c)},
 		{"Facts (shown by CONFIG GET, cannot be changed)", facts(c)},
 	}
 }
@@ -75,6 +79,11 @@ func (r *row) of(c *Config) kind {
 		}
 	}
 	return r.kind // not reached
+}
+
+// sharesField reports whether another row, which may be nil, sets the same field.
+func (r *row) sharesField(other *row) bool {
+	return other != nil && cmp.Or(r.shows, r.name) == cmp.Or(other.shows, other.name)
 }
 
 func (r *row) isFixed() bool {
@@ -120,9 +129,9 @@ func accessKeys(c *Config) []row {
 			doc:  "whether a new user may use all channels, or none"},
 		{name: "acllog-max-len", def: "128", live: true, kind: number[int]{&c.ACLLogMaxLen, 1, 0, math.MaxInt64},
 			doc: "most entries of ACL LOG"},
-		{name: "masteruser", live: true, kind: word[string]{&c.MasterUser, "any text", isAny},
+		{name: "masteruser", alias: "primaryuser", live: true, kind: word[string]{&c.MasterUser, "any text", isAny},
 			doc: "user with which this node joins a cluster and rldb ping logs in; the default user if it is empty"},
-		{name: "masterauth", live: true, secret: true, kind: word[Secret]{&c.MasterAuth, "any text", isAny},
+		{name: "masterauth", alias: "primaryauth", live: true, secret: true, kind: word[Secret]{&c.MasterAuth, "any text", isAny},
 			doc: "its password; requirepass if it is empty"},
 		{name: "tls-port", def: "0", kind: number[int]{&c.TLSPort, 1, 0, maxPort},
 			doc: "TCP port with TLS; 0 opens none"},
@@ -240,7 +249,7 @@ func clusterKeys(c *Config) []row {
 			doc: "address of this node for clients; the default is the first of bind, or an address of this machine"},
 		{name: "peer-advertise", kind: hostPort{&c.PeerAdvertise},
 			doc: "address of the peer port for members; the default is the host of advertise"},
-		{name: "peer-port", def: "0", kind: number[int]{&c.PeerPort, 1, 0, maxPort},
+		{name: "peer-port", alias: "cluster-port", def: "0", kind: number[int]{&c.PeerPort, 1, 0, maxPort},
 			doc: "TCP port for calls between nodes; 0 is port + 10000"},
 		{name: "gossip-port", def: "0", kind: number[int]{&c.GossipPort, 1, 0, maxPort},
 			doc: "TCP and UDP port of gossip; 0 is port + 20000"},
@@ -254,8 +263,9 @@ func clusterKeys(c *Config) []row {
 			doc: "owners that must accept a write; the same on all nodes"},
 		{name: "sloppy", def: "yes", kind: yesNo{&c.Sloppy},
 			doc: "if an owner cannot be reached, another member takes its writes until it returns; the same on all nodes"},
-		{name: "zone", kind: word[string]{&c.Zone, "up to 64 letters, digits, dots, dashes and underscores", isZone},
-			doc: "location of this node; the owners of a key are in different zones"},
+		{name: "zone", alias: "availability-zone",
+			kind: word[string]{&c.Zone, "up to 64 letters, digits, dots, dashes and underscores", isZone},
+			doc:  "location of this node; the owners of a key are in different zones"},
 		{name: "weight", def: "1", kind: number[int]{&c.Weight, 1, 1, 100},
 			doc: "this node's share of the slots, relative to the weights of the others"},
 		{name: "cluster-node-timeout", def: "500", kind: number[time.Duration]{&c.NodeTimeout, time.Millisecond, 50, 60000},
@@ -277,13 +287,40 @@ func clusterKeys(c *Config) []row {
 	}
 }
 
+func announceKeys(c *Config) []row {
+	return []row{
+		{name: "cluster-announce-ip", kind: host(&c.Advertise.Host),
+			doc: "the host of advertise"},
+		{name: "cluster-announce-port", def: "0", kind: number[int]{&c.Advertise.Port, 1, 0, maxPort},
+			doc: "the port of advertise; 0 for the port that is open"},
+		{name: "cluster-announce-tls-port", def: "0", kind: number[int]{&c.AdvertiseTLSPort, 1, 0, maxPort},
+			doc: "TLS port that clients are told; 0 for the port that is open"},
+		{name: "cluster-announce-bus-port", def: "0", kind: number[int]{&c.PeerAdvertise.Port, 1, 0, maxPort},
+			doc: "the port of peer-advertise; 0 for the port that is open"},
+		{name: "cluster-announce-hostname", kind: host(&c.Hostname),
+			doc: "host name that clients are told beside the address"},
+		{name: "cluster-preferred-endpoint-type", def: "ip", kind: choice{&c.Endpoint, []string{"ip", "hostname"}},
+			doc: "whether clients are sent to the host of advertise, or to cluster-announce-hostname"},
+	}
+}
+
+func processKeys(c *Config) []row {
+	return []row{
+		{name: "pidfile", kind: file(&c.PIDFile),
+			doc: "file that contains the ID of the process while the node runs"},
+		{name: "supervised", def: "no", kind: choice{&c.Supervised, []string{"no", "systemd", "auto"}},
+			doc: "unless it is no, tell systemd when the node is ready and when it stops, if NOTIFY_SOCKET is set"},
+	}
+}
+
 func monitoringKeys(c *Config) []row {
 	return []row{
-		{name: "slowlog-log-slower-than", def: "10000", live: true,
+		{name: "slowlog-log-slower-than", alias: "commandlog-execution-slower-than", def: "10000", live: true,
 			kind: number[int]{&c.SlowlogLogSlowerThan, 1, -1, math.MaxInt64},
 			doc:  "log commands that take longer, in microseconds; 0 logs all, -1 none"},
-		{name: "slowlog-max-len", def: "128", live: true, kind: number[int]{&c.SlowlogMaxLen, 1, 0, math.MaxInt64},
-			doc: "most entries of the slow log"},
+		{name: "slowlog-max-len", alias: "commandlog-slow-execution-max-len", def: "128", live: true,
+			kind: number[int]{&c.SlowlogMaxLen, 1, 0, math.MaxInt64},
+			doc:  "most entries of the slow log"},
 		{name: "latency-monitor-threshold", def: "0", live: true,
 			kind: number[int]{&c.LatencyMonitorThreshold, 1, 0, math.MaxInt64},
 			doc:  "log events that take longer, in milliseconds; 0 logs none"},
@@ -291,6 +328,10 @@ func monitoringKeys(c *Config) []row {
 			doc: "TCP port of the Prometheus metrics and /healthz; 0 opens none"},
 		{name: "log-level", def: "info", live: true, kind: choice{&c.LogLevel, []string{"debug", "info", "warn", "error"}},
 			doc: "lowest level of messages that are logged"},
+		{name: "loglevel", shows: "log-level", def: "notice", live: true, kind: redisLevel{&c.LogLevel, &c.logVerbose},
+			doc: "log-level in Redis's words: verbose and notice are info, warning is warn, nothing is error"},
+		{name: "logfile", kind: file(&c.LogFile),
+			doc: "file to which the log is appended; without it, the log goes to standard error"},
 		{name: "log-format", def: "text", kind: choice{&c.LogFormat, []string{"text", "json"}},
 			doc: "format of the log"},
 		{name: "redis-version", def: "7.2.4", kind: word[string]{&c.RedisVersion, "three numbers, as in 7.2.4", isVersion},
