@@ -9,18 +9,18 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/rldb/rldb/conf"
-	"github.com/rldb/rldb/system"
 )
 
 // version is rldb's own version.
 const version = "0.1.0"
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() { os.Exit(run(arguments(os.Args), os.Stdout, os.Stderr)) }
 
 // run is the program. It returns 0 after a normal end, 1 after a failure, and 2 if the
 // configuration is invalid.
@@ -32,7 +32,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	src := conf.Sources{
-		Args: args, Environ: os.Environ(), ReadFile: os.ReadFile, Dir: dir,
+		Args: args, Environ: os.Environ(), ReadFile: os.ReadFile, Glob: filepath.Glob, Dir: dir,
 		Memory: func() int64 { return conf.MachineMemory(os.ReadFile) },
 	}
 	command := serve
@@ -72,7 +72,11 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 	level.Set(cfg.Level())
 	// The terminal or the reader of the log may disappear. The node continues.
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP)
-	log := system.NewLogger(stderr, cfg.LogFormat, level)
+	log, err := openLog(cfg, level, stderr)
+	if err != nil {
+		fmt.Fprintln(stderr, "rldb:", err)
+		return 1
+	}
 
 	stop := make(chan os.Signal, 2)
 	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
@@ -84,11 +88,17 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 	})
 	if err != nil {
 		log.Error("rldb cannot start", "err", err)
+		if cfg.LogFile != "" {
+			fmt.Fprintln(stderr, "rldb cannot start:", err)
+		}
 		return 1
 	}
+	defer writePID(cfg, log)()
+	notify(cfg, log, "READY=1")
 	fmt.Fprintf(stdout, "rldb %s is ready: %s, engine %s, pid %d\n", version, n.addresses(), cfg.Engine, os.Getpid())
 	sig := <-stop
 	log.Info("stopping", "signal", sig.String())
+	notify(cfg, log, "STOPPING=1")
 	n.drain()
 	if err := n.close(); err != nil {
 		log.Error("stopping failed", "err", err)

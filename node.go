@@ -52,6 +52,9 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	if err := fitClients(cfg, log); err != nil {
 		return nil, err
 	}
+	if err := claimDir(cfg); err != nil {
+		return nil, err
+	}
 	disk := conf.Files{Read: os.ReadFile, Replace: system.ReplaceFile}
 	n := &node{live: conf.NewLive(cfg, disk), log: log, closing: make(chan struct{})}
 	eng, err := openEngine(cfg, log)
@@ -104,6 +107,9 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 
 // loadFiles loads the functions and the users.
 func (n *node) loadFiles(cfg *conf.Config) error {
+	if err := n.restrict(cfg); err != nil {
+		return err
+	}
 	if cfg.ACLFile != "" {
 		if err := n.commands.UseACLFile(cfg.ACLFile, system.File(cfg.ACLFile)); err != nil {
 			return err
@@ -122,6 +128,20 @@ func (n *node) loadFiles(cfg *conf.Config) error {
 		}
 	}
 	return nil
+}
+
+// restrict applies the directives that remove commands and define users.
+func (n *node) restrict(cfg *conf.Config) error {
+	for _, c := range cfg.Removed {
+		if !n.commands.RemoveCommand(c.Name) {
+			// It may be a command that only Redis has, and then it is absent already.
+			n.log.Warn("there is no such command to remove", "command", c.Name, "source", c.Source)
+		}
+	}
+	if len(cfg.Users) == 0 {
+		return nil
+	}
+	return n.commands.UseUsers(userLines(cfg))
 }
 
 // openStore makes the node's clocks, and the store above its engine.

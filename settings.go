@@ -77,6 +77,17 @@ func settings(c *conf.Config) command.Settings {
 	}
 }
 
+func userLines(c *conf.Config) (lines []command.UserLine) {
+	for _, u := range c.Users {
+		line := command.UserLine{Source: u.Source, Name: u.Name}
+		for _, rule := range u.Rules {
+			line.Rules = append(line.Rules, string(rule))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
 // times returns n units, or the longest duration if that is shorter.
 func times(n int, unit time.Duration) time.Duration {
 	if n > int(math.MaxInt64/unit) {
@@ -118,13 +129,19 @@ func selfOf(c *conf.Config, port, tlsPort, peerPort, gossipPort int) membership.
 		Peer:   net.JoinHostPort(memberHost(c), strconv.Itoa(cmp.Or(c.PeerAdvertise.Port, peerPort))),
 		Gossip: net.JoinHostPort(memberHost(c), strconv.Itoa(gossipPort)), Zone: c.Zone, Weight: c.Weight,
 	}
-	if net.ParseIP(s.Host) == nil {
-		s.Hostname = s.Host
+	if c.Endpoint == "hostname" {
+		s.Host = c.Hostname
+	}
+	if s.Hostname = c.Hostname; net.ParseIP(s.Host) == nil {
+		s.Hostname = cmp.Or(c.Hostname, s.Host)
 	}
 	if port != 0 {
 		s.Port = cmp.Or(c.Advertise.Port, port)
 	} else {
 		s.TLSPort = cmp.Or(c.Advertise.Port, tlsPort)
+	}
+	if tlsPort != 0 {
+		s.TLSPort = cmp.Or(c.AdvertiseTLSPort, s.TLSPort)
 	}
 	return s
 }

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+
+	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/system"
+)
+
+// arguments returns the command line without the program's name. The name stays if it is redis-server,
+// because the arguments then have Redis's meaning.
+func arguments(all []string) []string {
+	if conf.IsRedisServer(all[0]) {
+		return all
+	}
+	return all[1:]
+}
+
+// openLog returns the node's log. Its first lines list the ignored directives and the notes of the configuration.
+func openLog(cfg *conf.Config, level slog.Leveler, stderr io.Writer) (*slog.Logger, error) {
+	out := stderr
+	if cfg.LogFile != "" {
+		var err error
+		if out, err = system.OpenLog(cfg.LogFile); err != nil {
+			return nil, fmt.Errorf("logfile: %w", err)
+		}
+	}
+	log := system.NewLogger(out, cfg.LogFormat, level)
+	if len(cfg.Ignored) > 0 {
+		log.Warn("these directives have no meaning in rldb and are ignored", "directives", strings.Join(cfg.Ignored, " "))
+	}
+	for _, note := range cfg.Notes {
+		log.Warn(note)
+	}
+	return log, nil
+}
+
+// writePID writes the pidfile, if there is one, and returns the function that removes it. As in Redis,
+// the node runs without it if it cannot be written.
+func writePID(cfg *conf.Config, log *slog.Logger) (remove func()) {
+	if cfg.PIDFile == "" {
+		return func() {}
+	}
+	if err := os.WriteFile(cfg.PIDFile, fmt.Appendln(nil, os.Getpid()), 0o644); err != nil {
+		log.Warn("cannot write the pidfile", "err", err)
+		return func() {}
+	}
+	return func() {
+		if info, err := os.Stat(cfg.PIDFile); err == nil && info.Mode().IsRegular() { // it may be /dev/null
+			_ = os.Remove(cfg.PIDFile)
+		}
+	}
+}
+
+// notify tells systemd the node's state, if the node is supervised.
+func notify(cfg *conf.Config, log *slog.Logger, state string) {
+	if cfg.NotifySocket == "" {
+		return
+	}
+	if err := system.Notify(cfg.NotifySocket, state); err != nil {
+		log.Warn("cannot notify systemd", "err", err)
+	}
+}
