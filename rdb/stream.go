@@ -33,16 +33,16 @@ func (in *input) stream(encoding byte) *Log {
 			in.fail("the entries of a stream are damaged")
 		}
 	}
-	length := in.number()
-	if l.Last, l.Added = in.id(), int64(length); encoding != asStream1 {
+	in.number() // the length, which Redis 5 could get wrong
+	if l.Last, l.Added = in.id(), int64(len(l.Entries)); encoding != asStream1 {
 		in.id() // of the first entry
 		l.MaxDeleted, l.Added = in.id(), int64(in.number())
 	}
 	for range in.each {
 		l.Groups = append(l.Groups, in.group(encoding))
 	}
-	if length != uint64(len(l.Entries)) || !l.inOrder() {
-		in.fail("the entries or groups of a stream are out of order, or not all there")
+	if !l.inOrder() {
+		in.fail("the entries or groups of a stream are out of order")
 	}
 	return l
 }

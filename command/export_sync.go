@@ -1,0 +1,198 @@
+package command
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/resp"
+)
+
+// SYNC sends an RDB file, and closes the connection. Each key is as it was at some moment during the transfer. In a
+// cluster the file has the keys whose primary is this node.
+
+// syncWishes is what a client has said with REPLCONF.
+type syncWishes struct {
+	replica   bool // it wants to follow all later writes
+	marked    bool // it can find the end of the file by a mark
+	functions bool // it wants no keys
+}
+
+const (
+	maxSyncs = 4
+	syncKeys = 64 // that are read at the same time
+)
+
+func cmdReplConf(c *call) {
+	if len(c.args)%2 == 0 {
+		c.fail(errSyntax)
+	}
+	for i, to := 1, &c.cl.wishes; i < len(c.args) && !c.failed; i += 2 {
+		switch {
+		case c.is(i, "ACK"), c.is(i, "GETACK"):
+			return // these have no reply
+		case c.is(i, "LISTENING-PORT"):
+			to.replica = true
+		case c.is(i, "CAPA"):
+			to.marked = to.marked || c.is(i+1, "EOF")
+		case c.is(i, "RDB-ONLY"):
+			to.replica = to.replica && c.intIn(i+1, 0, 1, "ERR value is out of range, value must between 0 and 1") == 0
+		case c.is(i, "RDB-FILTER-ONLY"):
+			to.functions = true
+		case !c.is(i, "IP-ADDRESS") && !c.is(i, "VERSION"):
+			c.fail("ERR Unrecognized REPLCONF option: " + excerpt(c.args[i], 128))
+		}
+	}
+	c.ok()
+}
+
+// transfer is a SYNC under way. It owns a goroutine.
+type transfer struct {
+	srv *Server
+	syncWishes
+	out      *resp.Feed
+	slots    [replica.Databases]*replica.SlotSet
+	requests [replica.Databases]*letter // the beginning of those for keys; nil: the database is left out
+}
+
+func cmdSync(c *call) {
+	srv := c.srv
+	if c.cl.wishes.replica {
+		c.fail(errNoReplication)
+		return
+	}
+	if srv.syncs.Add(1) > maxSyncs {
+		srv.syncs.Add(-1)
+		c.fail(fmt.Sprintf("ERR %d clients are getting an RDB file already", maxSyncs))
+		return
+	}
+	t := &transfer{srv: srv, syncWishes: c.cl.wishes, out: c.s.Feed()}
+	for d := uint8(0); d < replica.Databases && !t.functions; d++ {
+		if t.slots[d] = replica.Database(d); c.view != nil && d == 0 {
+			t.slots[d] = c.view.mine
+		}
+		if c.view == nil || d == 0 || c.view.advertised(replica.KeyIn(d, nil).Slot) {
+			t.requests[d] = c.request(forOne, d)
+			t.requests[d].numbers[1] = 2 // the protocol of the replies
+		}
+	}
+	client := c.s.Remote()
+	srv.background.spawn(func() {
+		defer srv.syncs.Add(-1)
+		defer t.out.Close()
+		if err := srv.guarded("sync", t.send); err != nil {
+			srv.log.Warn("a client has not got its RDB file", "addr", client, "err", err)
+		}
+	})
+}
+
+func (t *transfer) send() error {
+	if t.marked {
+		mark := make([]byte, 20)
+		rand.Read(mark)
+		mark = hex.AppendEncode(nil, mark)
+		fmt.Fprintf(t.out, "$EOF:%s\r\n", mark) // later writes fail, too
+		if err := t.write(t.out); err != nil {
+			return err
+		}
+		_, err := t.out.Write(mark)
+		return err
+	}
+	f, err := t.srv.opt.TempFile() // the length must come first
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := t.write(&keepAlive{f, t.out, time.Now()}); err != nil {
+		return err
+	}
+	size, err := f.Seek(0, io.SeekCurrent)
+	if err == nil {
+		_, err = fmt.Fprintf(t.out, "$%d\r\n", size)
+	}
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err == nil {
+		_, err = io.Copy(t.out, f)
+	}
+	return err
+}
+
+// keepAlive writes to a file, and sends the client an empty line once a second meanwhile.
+type keepAlive struct {
+	file, client io.Writer
+	last         time.Time
+}
+
+func (k *keepAlive) Write(b []byte) (int, error) {
+	if time.Since(k.last) > time.Second {
+		k.last = time.Now()
+		if _, err := io.WriteString(k.client, "\n"); err != nil {
+			return 0, err
+		}
+	}
+	return k.file.Write(b)
+}
+
+func (t *transfer) write(to io.Writer) error {
+	srv := t.srv
+	w := rdb.NewWriter(to, "redis-ver", srv.Settings().RedisVersion, "ctime", strconv.FormatInt(time.Now().Unix(), 10))
+	if err := w.Libraries(srv.admin.scripts.libraries.dump()); err != nil {
+		return err
+	}
+	for d := range uint8(replica.Databases) {
+		for from, more := replica.Cursor(0), t.requests[d] != nil; more; more = from != 0 {
+			names, next, err := listKeys(srv.store, t.slots[d], from, syncKeys, srv.store.Now(time.Now()))
+			if err == nil {
+				err = t.writeKeys(w, d, slices.Compact(slices.Sorted(slices.Values(names)))) // siblings are listed twice
+			}
+			if from = next; err != nil {
+				return err
+			}
+		}
+	}
+	return w.Close()
+}
+
+func (t *transfer) writeKeys(w *rdb.Writer, database uint8, names []string) error {
+	replies, errs := make([][]byte, len(names)), make([]error, len(names))
+	var all sync.WaitGroup
+	all.Add(len(names))
+	for i, name := range names {
+		l := &letter{numbers: slices.Clone(t.requests[database].numbers), words: slices.Clone(t.requests[database].words)}
+		t.srv.putCommand(l, t.srv.table.byName["rldb.dump"], [][]byte{[]byte("RLDB.DUMP"), []byte(name)})
+		t.srv.runAside(l.sealed(), func(result [][]byte, _ engine.Position, err error) {
+			l := openLetter(result)
+			l.places()
+			replies[i], errs[i] = bytes.Clone(l.word()), err
+			all.Done()
+		})
+	}
+	all.Wait()
+	for i, name := range names {
+		err := errs[i]
+		switch lines := bytes.SplitN(replies[i], []byte("\r\n"), 5); {
+		case err != nil, string(lines[0]) == "*-1":
+		case len(lines) < 5:
+			err = errors.New(string(lines[0]))
+		default:
+			at, _ := parseInt(lines[2][1:])
+			err = w.Key(int(database), []byte(name), at, lines[4][:len(lines[4])-2])
+		}
+		if err != nil {
+			return fmt.Errorf("key %.100q of database %d: %w", name, database, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package command
+
+import (
+	"bytes"
+
+	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/record"
+)
+
+// This file converts between the values of keys and those of package rdb.
+
+// exported returns the value of the i-th key, which must exist.
+func (c *call) exported(i int) *rdb.Value {
+	v := new(rdb.Value)
+	switch c.txn.Type(c.keys[i]) {
+	case record.String:
+		data, _ := c.get(i)
+		v.Type, v.Items = rdb.String, [][]byte{data}
+	case record.List:
+		v.Type = rdb.List
+		for _, element := range c.list(i).From(0) {
+			v.Items = append(v.Items, element)
+		}
+	case record.Set:
+		v.Type = rdb.Set
+		for member := range c.members(i).All() {
+			v.Items = append(v.Items, bytes.Clone(member)) // integers share their memory
+		}
+	case record.Hash:
+		v.Type = rdb.Hash
+		for field, value := range c.hash(i).All() {
+			v.Items = append(v.Items, field, value)
+		}
+	case record.SortedSet:
+		v.Type = rdb.SortedSet
+		for member, score := range c.sortedSet(i).From(0) {
+			v.Items, v.Scores = append(v.Items, member), append(v.Scores, score)
+		}
+	case record.Stream:
+		v.Type, v.Log = rdb.Stream, exportedStream(c.stream(i))
+	}
+	return v
+}
+
+func exportedStream(s *collection.Stream) *rdb.Log {
+	l := &rdb.Log{Last: rdb.ID(s.Last), MaxDeleted: rdb.ID(s.MaxDeleted), Added: s.Added}
+	for id, fields := range s.Range(collection.StreamID{}, collection.MaxStreamID) {
+		_, own := copyWords(nil, nil, fields)
+		l.Entries = append(l.Entries, rdb.Entry{ID: rdb.ID(id), Fields: own})
+	}
+	for _, g := range s.Groups() {
+		to, index := rdb.Group{Name: g.Name, Last: rdb.ID(g.Last), Read: g.Read}, map[*collection.Consumer]int{}
+		for i, x := range g.Consumers() {
+			to.Consumers, index[x] = append(to.Consumers, rdb.Consumer{Name: x.Name, Seen: x.Seen}), i
+		}
+		for p := range g.From(collection.StreamID{}) {
+			to.Pending = append(to.Pending, rdb.Pending{ID: rdb.ID(p.ID), Consumer: index[p.Consumer], Time: p.Time, Count: p.Count})
+		}
+		l.Groups = append(l.Groups, to)
+	}
+	return l
+}
+
+// imported returns the type and the data for a value that is not empty. ok is false if it has a member twice.
+func (c *call) imported(v *rdb.Value) (kind record.Type, data []byte, ok bool) {
+	if v.Type == rdb.String {
+		return record.String, v.Items[0], true
+	}
+	kind, x := fillCollection(v, func(x collection.Value) {
+		c.limit(x)
+		c.usePages(x)
+	})
+	if n := len(v.Items) >> bit(kind == record.Hash); kind != record.Stream && x.Len() != int64(n) {
+		return kind, nil, false
+	}
+	return kind, x.Append(nil), true
+}
+
+// fillCollection returns a collection with the items of a value. It calls prepare while that is empty.
+func fillCollection(v *rdb.Value, prepare func(collection.Value)) (record.Type, collection.Value) {
+	switch v.Type {
+	case rdb.List:
+		l := fresh(prepare, collection.OpenList)
+		for _, element := range v.Items {
+			l.Insert(l.Len(), element)
+		}
+		return record.List, l
+	case rdb.Set:
+		s := fresh(prepare, collection.OpenSet)
+		for _, member := range v.Items {
+			s.Add(member)
+		}
+		return record.Set, s
+	case rdb.Hash:
+		h := fresh(prepare, collection.OpenHash)
+		for i := 0; i < len(v.Items); i += 2 {
+			h.Set(v.Items[i], v.Items[i+1])
+		}
+		return record.Hash, h
+	case rdb.SortedSet:
+		z := fresh(prepare, collection.OpenSortedSet)
+		for i, member := range v.Items {
+			z.Set(member, v.Scores[i])
+		}
+		return record.SortedSet, z
+	}
+	return record.Stream, fillStream(fresh(prepare, collection.OpenStream), v.Log)
+}
+
+func fresh[T collection.Value](prepare func(collection.Value), open func(body []byte) (T, error)) T {
+	v, _ := open(nil)
+	prepare(v)
+	return v
+}
+
+func fillStream(s *collection.Stream, l *rdb.Log) *collection.Stream {
+	for _, e := range l.Entries {
+		s.Add(collection.StreamID(e.ID), e.Fields)
+	}
+	s.SetPast(collection.StreamPast{Last: collection.StreamID(l.Last), MaxDeleted: collection.StreamID(l.MaxDeleted), Added: l.Added})
+	for _, g := range l.Groups {
+		s.AddGroup(g.Name, collection.StreamID(g.Last), g.Read)
+		to := s.Group(g.Name)
+		for _, x := range g.Consumers {
+			to.See(x.Name, x.Seen)
+		}
+		for _, p := range g.Pending {
+			to.Set(collection.Pending{ID: collection.StreamID(p.ID), Consumer: to.Consumers()[p.Consumer], Time: p.Time, Count: p.Count})
+		}
+	}
+	return s
+}

@@ -1,0 +1,263 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/transfer"
+)
+
+const importHelp = `Usage: rldb import SOURCE [--to URL] [--merge] [--compare]
+
+Copies the keys of Redis into a running node or its cluster. SOURCE is one of:
+
+  FILE               an RDB file, such as dump.rdb; - is standard input
+  DIR, FILE.aof      an append-only log, such as appendonlydir
+  redis://HOST:PORT  a running Redis: copies it, and follows it until Control-C
+
+  --merge     allow that rldb has keys; those with the same names are replaced
+  --compare   change nothing, and list the keys that differ
+`
+
+const backupHelp = `Usage: rldb backup DIR|- [--from URL]
+
+Saves the keys of a running node or its cluster. The first back-up in a directory
+has all keys, and each later one what has changed. - writes an RDB file with all
+keys to standard output.
+`
+
+const restoreHelp = `Usage: rldb restore DIR|FILE|- [--to URL] [--merge]
+
+Loads the last back-up in a directory, or one that was written to standard output,
+into a running node or its cluster of any size.
+
+  --merge     allow that rldb has keys; those with the same names are replaced
+`
+
+const transferHelp = `
+URL is redis://[USER:PASSWORD@]HOST:PORT, rediss://… for TLS, or unix://PATH. The
+default is redis://127.0.0.1:6379. A password may also be in RLDB_REQUIREPASS,
+and that of Redis in REDISCLI_AUTH. For TLS: --cacert FILE, --cert FILE, --key FILE.
+
+Exit status: 0 if all is well, 1 if keys were not taken or differ, 2 after a failure.
+`
+
+// mover is "rldb import", "rldb backup" or "rldb restore".
+type mover struct {
+	ctx            context.Context
+	env            []string
+	stdout         io.Writer
+	report         *transfer.Report
+	rldb           *transfer.Server
+	place, node    string // the argument, and the URL of rldb
+	merge, compare bool
+	ca, cert, key  string
+}
+
+// movers are these commands by their names.
+var movers = map[string]struct {
+	help, nodeFlag string
+	run            func(*mover) error
+}{
+	"import":  {importHelp, "to", (*mover).importKeys},
+	"backup":  {backupHelp, "from", (*mover).backUp},
+	"restore": {restoreHelp, "to", (*mover).restore},
+}
+
+// move runs the one that the first argument names.
+func move(src conf.Sources, stdout, stderr io.Writer) int {
+	name := src.Args[0]
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends the process
+	m := &mover{ctx: ctx, env: src.Environ, stdout: stdout, report: transfer.NewReport(stdout, stderr)}
+	err := m.parse(name, src.Args[1:])
+	if errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(stdout, movers[name].help, transferHelp)
+		return 0
+	}
+	if err == nil {
+		m.rldb, err = m.connect(m.node)
+	}
+	if err == nil {
+		defer m.rldb.Close()
+		err = movers[name].run(m)
+	}
+	switch {
+	case err != nil && ctx.Err() != nil && !errors.Is(err, transfer.ErrWritten):
+		fmt.Fprintf(stderr, "rldb %s: interrupted before the end: %v\n", name, err)
+	case err != nil:
+		fmt.Fprintf(stderr, "rldb %s: %v\n", name, err)
+	case m.report.Faults > 0:
+		fmt.Fprintf(stderr, "rldb %s: findings: %d\n", name, m.report.Faults)
+		return 1
+	default:
+		return 0
+	}
+	return 2
+}
+
+func (m *mover) parse(name string, args []string) error {
+	fs := flag.NewFlagSet(name, flag.ContinueOnError)
+	fs.SetOutput(io.Discard)
+	fs.StringVar(&m.node, movers[name].nodeFlag, "redis://127.0.0.1:6379", "")
+	fs.StringVar(&m.ca, "cacert", "", "")
+	fs.StringVar(&m.cert, "cert", "", "")
+	fs.StringVar(&m.key, "key", "", "")
+	if name != "backup" {
+		fs.BoolVar(&m.merge, "merge", false, "")
+	}
+	if name == "import" {
+		fs.BoolVar(&m.compare, "compare", false, "")
+	}
+	var places []string
+	for {
+		if err := fs.Parse(args); err != nil {
+			return fmt.Errorf("%w; see rldb %s --help", err, name)
+		}
+		if fs.NArg() == 0 {
+			break
+		}
+		places, args = append(places, fs.Arg(0)), fs.Args()[1:]
+	}
+	if len(places) != 1 {
+		return fmt.Errorf("it needs one argument, not %d; see rldb %s --help", len(places), name)
+	}
+	m.place = places[0]
+	return nil
+}
+
+// options returns those for a URL. variable names the password in the environment.
+func (m *mover) options(address, variable string) (*redis.Options, error) {
+	if !strings.Contains(address, "://") {
+		address = "redis://" + address
+	}
+	o, err := redis.ParseURL(address)
+	if _, quotes := errors.AsType[*url.Error](err); quotes { // the password must not be shown
+		err = errors.New("it cannot be parsed; special characters in a password need escapes such as %2F")
+	}
+	if err == nil && o.DB != 0 {
+		err = errors.New("it names a database, but all databases are copied")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("bad URL: %w", err)
+	}
+	for _, pair := range m.env {
+		if password, is := strings.CutPrefix(pair, variable+"="); is {
+			o.Password = cmp.Or(o.Password, password)
+		}
+	}
+	if o.TLSConfig != nil {
+		err = m.secure(o.TLSConfig)
+	}
+	return o, err
+}
+
+// secure adds the certificates that the flags name.
+func (m *mover) secure(c *tls.Config) error {
+	if m.ca != "" {
+		text, err := os.ReadFile(m.ca)
+		if err != nil {
+			return err
+		}
+		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(text) {
+			return fmt.Errorf("%s has no certificate", m.ca)
+		}
+	}
+	if m.cert == "" {
+		return nil
+	}
+	own, err := tls.LoadX509KeyPair(m.cert, cmp.Or(m.key, m.cert))
+	c.Certificates = []tls.Certificate{own}
+	return err
+}
+
+func (m *mover) connect(address string) (*transfer.Server, error) {
+	o, err := m.options(address, "RLDB_REQUIREPASS")
+	if err != nil {
+		return nil, err
+	}
+	return transfer.Connect(m.ctx, o)
+}
+
+// checkTarget returns an error if keys would be mixed with others by mistake.
+func (m *mover) checkTarget() error {
+	if m.merge || m.compare {
+		return nil
+	}
+	return m.rldb.MustBeEmpty(m.ctx)
+}
+
+// take loads or compares a source, unless there is an error.
+func (m *mover) take(from transfer.Source, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case m.compare:
+		return transfer.Compare(m.ctx, from, m.rldb, m.report)
+	}
+	return transfer.Load(m.ctx, m.rldb, m.report, from)
+}
+
+func (m *mover) importKeys() error {
+	switch err := m.checkTarget(); {
+	case err != nil:
+		return err
+	case m.place == "-":
+		return m.take(transfer.Pipe(os.Stdin), nil)
+	case strings.Contains(m.place, "://"):
+		from, err := m.options(m.place, "REDISCLI_AUTH")
+		if err != nil || m.compare {
+			return m.take(transfer.Redis(m.ctx, from), err)
+		}
+		return transfer.Follow(m.ctx, from, m.rldb, m.report, m.merge)
+	}
+	files, err := transfer.LogFiles(m.place)
+	if err != nil {
+		return err
+	}
+	if files == nil {
+		return m.take(transfer.File(m.place))
+	}
+	return withScratchNode(m.ctx, func(scratch *transfer.Server) error {
+		return m.take(transfer.Log(m.ctx, files, scratch, m.report))
+	})
+}
+
+func (m *mover) backUp() error {
+	if m.place == "-" {
+		return transfer.Backup(m.ctx, m.rldb, m.stdout, m.report)
+	}
+	return transfer.BackupTo(m.ctx, m.rldb, m.place, m.report)
+}
+
+func (m *mover) restore() error {
+	if err := m.checkTarget(); err != nil {
+		return err
+	}
+	if m.place == "-" {
+		return m.take(transfer.Pipe(os.Stdin), nil)
+	}
+	if stat, err := os.Stat(m.place); err != nil || !stat.IsDir() {
+		return m.take(transfer.File(m.place))
+	}
+	sources, err := transfer.Backups(m.place)
+	if err != nil {
+		return err
+	}
+	return transfer.Load(m.ctx, m.rldb, m.report, sources...)
+}

@@ -1,0 +1,151 @@
+package transfer
+
+import (
+	"bufio"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/system"
+)
+
+// A directory of back-ups has the RDB files 000001.rdb, 000002.rdb and so on. The first has all keys, and each other one
+// what has changed since the one before. Each names its series and its number. The last one has an index beside it.
+
+const seriesInfo = "rldb-backup"
+
+var backupName = regexp.MustCompile(`^\d{6}\.rdb$`)
+
+func backupPath(dir string, number int, extension string) string {
+	return filepath.Join(dir, fmt.Sprintf("%06d.%s", number, extension))
+}
+
+// countBackups returns the number of back-ups in a directory.
+func countBackups(dir string) (n int, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if !backupName.MatchString(e.Name()) {
+			continue
+		}
+		if n++; filepath.Join(dir, e.Name()) != backupPath(dir, n, "rdb") {
+			return 0, fmt.Errorf("%s is missing, and the later back-ups need it", backupPath(dir, n, "rdb"))
+		}
+	}
+	return n, err
+}
+
+// seriesOf returns the series that a file belongs to.
+func seriesOf(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	r := rdb.NewReader(bufio.NewReader(f), now)
+	_, _ = r.Next() // what it says of itself comes first
+	series, _, ok := strings.Cut(r.Info[seriesInfo], "/")
+	if !ok {
+		return "", fmt.Errorf("%s is not a back-up of rldb", path)
+	}
+	return series, nil
+}
+
+// BackupTo adds a back-up to a directory, which it creates if necessary. If it fails, the earlier ones stay as they are.
+func BackupTo(ctx context.Context, from *Server, dir string, r *Report) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	if system.Taken(d) {
+		return fmt.Errorf("another back-up is being written to %s", dir)
+	}
+	last, err := countBackups(dir)
+	if err != nil {
+		return err
+	}
+	b, series := &backup{ctx: ctx, dumper: dumper{from: from}, report: r, earlier: new(indexReader)}, rand.Text()
+	if last > 0 {
+		index, err := os.Open(backupPath(dir, last, "index"))
+		if err == nil {
+			defer index.Close()
+			b.earlier, err = newIndexReader(bufio.NewReader(index))
+		}
+		if err == nil {
+			series, err = seriesOf(backupPath(dir, last, "rdb"))
+		}
+		if err != nil {
+			return fmt.Errorf("cannot continue the back-ups in %s; use a new directory: %w", dir, err)
+		}
+	}
+	if err := b.writeFiles(d, series, last+1); err != nil {
+		return err
+	}
+	_ = os.Remove(backupPath(dir, last, "index")) // there may be none
+	r.say("the back-up is %s", backupPath(dir, last+1, "rdb"))
+	return nil
+}
+
+// writeFiles writes a back-up and its index. The back-up gets its name last, so that it counts only with the index.
+func (b *backup) writeFiles(dir *os.File, series string, number int) (err error) {
+	var files [2]*os.File
+	paths := [...]string{backupPath(dir.Name(), number, "index"), backupPath(dir.Name(), number, "rdb")}
+	for i, path := range paths {
+		if files[i], err = os.OpenFile(path+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
+			return err
+		}
+		defer os.Remove(files[i].Name())
+		defer files[i].Close()
+	}
+	buffer := bufio.NewWriterSize(files[0], readBytes)
+	index, _ := gzip.NewWriterLevel(buffer, gzip.BestSpeed)
+	b.index = index
+	if err := b.write(files[1], seriesInfo, fmt.Sprint(series, "/", number)); err != nil {
+		return err
+	}
+	err = errors.Join(index.Close(), buffer.Flush(), files[0].Sync(), files[1].Sync())
+	for i := 0; i < len(paths) && err == nil; i++ {
+		err = cmp.Or(os.Rename(files[i].Name(), paths[i]), dir.Sync())
+	}
+	return err
+}
+
+// Backups returns the sources that restore the last back-up in a directory. It checks all files first.
+func Backups(dir string) (all []Source, err error) {
+	last, err := countBackups(dir)
+	if err == nil && last == 0 {
+		err = fmt.Errorf("%s has no back-up: there is no file 000001.rdb", dir)
+	}
+	var series string
+	if err == nil {
+		series, err = seriesOf(backupPath(dir, 1, "rdb"))
+	}
+	for n := 1; n <= last && err == nil; n++ {
+		var info map[string]string
+		path := backupPath(dir, n, "rdb")
+		if info, err = readFile(path, ignore); err == nil && info[seriesInfo] != fmt.Sprint(series, "/", n) {
+			err = fmt.Errorf("%s does not follow the back-ups before it", path)
+		}
+		all = append(all, func(visit func(*rdb.Key) error) error {
+			_, err := readFile(path, func(k *rdb.Key) error {
+				if k.Type == rdb.Library && n < last { // each file has all libraries
+					return nil
+				}
+				return visit(k)
+			})
+			return err
+		})
+	}
+	return all, err
+}

@@ -1,0 +1,189 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/rldb/rldb/rdb"
+)
+
+// ErrWritten means that clients were still writing to Redis when the following ended.
+var ErrWritten = errors.New("clients still write to Redis, and rldb lacks these writes: stop them, or send Redis " +
+	"CLIENT PAUSE 600000 WRITE, before you end the import")
+
+// follower is a replica of Redis that passes everything on to rldb.
+type follower struct {
+	*mirror
+	options *redis.Options
+	link    *link
+	applied atomic.Int64 // the offset up to which rldb has the stream
+
+	// The goroutine that reads the link sends its commands to arrived. Then it sets broken, and closes arrived.
+	arrived chan command
+	broken  error
+	reading sync.WaitGroup
+}
+
+// aheadCommands is the number of commands that are read before their turn, and that are applied together.
+const aheadCommands = 2048
+
+// Follow copies the keys of a running Redis, and then repeats its writes until ctx ends. It returns nil if rldb has all of
+// them then. If merges is set, rldb has keys of its own.
+func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, merges bool) error {
+	source := newServer(from)
+	defer source.Close()
+	f := &follower{options: from}
+	var err error
+	if f.mirror, err = newMirror(ctx, source, loader{ctx: ctx, to: to, report: r}, merges); err == nil {
+		f.link, err = dialReplica(ctx, from, "?", -2, &f.applied)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", from.Addr, err)
+	}
+	defer f.disconnect()
+	if err := f.copy(); err != nil {
+		return err
+	}
+	r.say("copied %s", r.totals())
+	f.ctx = context.WithoutCancel(ctx) // what was begun must end
+	f.read()
+	if err := f.follow(ctx); err != nil {
+		return err
+	}
+	return f.finish()
+}
+
+func (f *follower) copy() error {
+	return f.all(func(visit func(*rdb.Key) error) error {
+		info, err := f.link.snapshot(f.ctx, func(k *rdb.Key) error {
+			f.expires(place{k.Database, string(k.Name)}, k.ExpireAt)
+			return visit(k)
+		})
+		f.database, _ = strconv.Atoi(info["repl-stream-db"])
+		f.database, f.offset = max(f.database, 0), f.link.offset
+		return err
+	})
+}
+
+func (f *follower) read() {
+	f.applied.Store(f.offset)
+	l, arrived := f.link, make(chan command, aheadCommands)
+	f.arrived = arrived
+	f.reading.Go(func() {
+		defer close(arrived)
+		for {
+			c, err := readCommand(l.in)
+			if f.broken = err; err != nil {
+				return
+			}
+			select {
+			case arrived <- c:
+			case <-l.stop:
+				return
+			}
+		}
+	})
+}
+
+func (f *follower) disconnect() {
+	if f.link != nil {
+		f.link.close()
+		f.reading.Wait()
+		f.link = nil
+	}
+}
+
+// reconnect continues after the link has broken.
+func (f *follower) reconnect(ctx context.Context) error {
+	id := f.link.id
+	f.disconnect()
+	f.report.say("the connection to Redis has ended (%v); connecting again", f.broken)
+	err := f.source.retry(ctx, func() (err error) {
+		f.link, err = dialReplica(ctx, f.options, id, f.offset, &f.applied)
+		return err
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot reach Redis any more; all writes that it has sent are applied: %w", err)
+	case !f.link.resumed:
+		return errors.New("cannot continue, because Redis has restarted or its repl-backlog-size is too small: empty rldb, and import again")
+	}
+	f.read()
+	return nil
+}
+
+// step applies the commands that have arrived. It waits a moment for the first one.
+func (f *follower) step(ctx context.Context) error {
+	select {
+	case <-time.After(acknowledgeEvery):
+		return nil
+	case c, open := <-f.arrived:
+		if !open {
+			return f.reconnect(ctx)
+		}
+		batch := []command{c}
+		for size := c.size; len(f.arrived) > 0 && len(batch) < aheadCommands && size < batchBytes; size += c.size {
+			c = <-f.arrived
+			batch = append(batch, c)
+		}
+		if err := f.apply(batch); err != nil {
+			return err
+		}
+		f.applied.Store(f.offset)
+		return nil
+	}
+}
+
+// caughtUp is the number of bytes that may be missing when the operator is told to switch over.
+const caughtUp = 64 << 10
+
+// follow applies commands until ctx ends.
+func (f *follower) follow(ctx context.Context) error {
+	for told, asked := false, (time.Time{}); ctx.Err() == nil; {
+		if err := f.step(ctx); err != nil {
+			return err
+		}
+		if time.Since(asked) < progressEvery/4 {
+			continue
+		}
+		asked = time.Now()
+		switch end, err := f.sourceOffset(); {
+		case err != nil: // the link notices that, too
+		case !told && end-f.offset <= caughtUp:
+			told = true
+			f.report.say("caught up. To switch over, stop the writes to Redis, press Control-C here, and connect the clients to rldb")
+		case f.report.due():
+			f.report.say("following: %d writes repeated, %d keys copied again, %d bytes behind", f.writes, f.recopied, max(end-f.offset, 0))
+		}
+	}
+	return nil
+}
+
+// finish applies all that Redis has now, and checks that nothing more comes.
+func (f *follower) finish() error {
+	var before int64
+	for round := range 2 {
+		if before = f.writes; round == 1 {
+			<-time.After(acknowledgeEvery)
+		}
+		end, err := f.sourceOffset()
+		for err == nil && f.offset < end {
+			err = f.step(f.ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot get the last writes of Redis: %w", err)
+		}
+	}
+	if f.writes > before {
+		return ErrWritten
+	}
+	f.report.say("rldb has all writes of Redis: %d repeated, %d keys copied again", f.writes, f.recopied)
+	return nil
+}

@@ -1,0 +1,132 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/rldb/rldb/rdb"
+)
+
+// loader stores keys at a server, in batches. It replaces keys that exist.
+type loader struct {
+	ctx    context.Context
+	to     *Server
+	report *Report
+	ops    []*op
+	bytes  int
+}
+
+const (
+	// Bounds of a batch.
+	batchKeys  = 4096
+	batchBytes = 8 << 20
+	// wholeBytes is the size up to which a collection is one command. A cluster takes no command above 16 MB.
+	wholeBytes = 1 << 20
+)
+
+// Load stores the keys of some sources, one source after the other. A key that has expired deletes the one of its name.
+func Load(ctx context.Context, to *Server, r *Report, sources ...Source) error {
+	l := &loader{ctx: ctx, to: to, report: r}
+	for _, from := range sources {
+		if err := l.all(from); err != nil {
+			return err
+		}
+	}
+	r.say("copied %s", r.totals())
+	return nil
+}
+
+func (l *loader) all(from Source) error {
+	err := from(func(k *rdb.Key) error {
+		if k.Type != rdb.Library && k.Type != rdb.Module && !gone(k) {
+			l.report.count("copied", len(k.Name)+k.Size())
+		}
+		return l.add(k)
+	})
+	if err != nil {
+		return err
+	}
+	return l.flush()
+}
+
+// add stores a key, at the latest at the next flush.
+func (l *loader) add(k *rdb.Key) error {
+	size, o := k.Size(), &op{database: k.Database, key: k.Name}
+	switch {
+	case k.Type == rdb.Library:
+		return l.library(k.Items[0])
+	case k.Database >= databases:
+		l.report.fault(k.Database, k.Name, fmt.Sprintf("not taken: rldb has the databases 0 to %d", databases-1))
+		return nil
+	case gone(k):
+		o.args = []any{"DEL", k.Name}
+	case k.Type == rdb.Module:
+		l.report.fault(k.Database, k.Name, "not taken: "+k.Lost)
+		return nil
+	case k.Type == rdb.String && k.ExpireAt == 0: // RESTORE would move it to the log of its slot
+		o.args = []any{"SET", k.Name, k.Items[0]}
+	case k.Type == rdb.String:
+		o.args = []any{"SET", k.Name, k.Items[0], "PXAT", k.ExpireAt}
+	case size <= wholeBytes:
+		o.args = []any{"RESTORE", k.Name, k.ExpireAt, rdb.Dump(&k.Value), "REPLACE", "ABSTTL"}
+	}
+	if k.Lost != "" && !gone(k) {
+		l.report.fault(k.Database, k.Name, "taken in part: "+k.Lost+", and now never expire")
+	}
+	if o.args == nil {
+		return l.inPieces(k)
+	}
+	if l.ops, l.bytes = append(l.ops, o), l.bytes+size; len(l.ops) < batchKeys && l.bytes < batchBytes {
+		return nil
+	}
+	return l.flush()
+}
+
+func (l *loader) flush() error {
+	ops := l.ops
+	l.ops, l.bytes = nil, 0
+	if err := l.to.do(l.ctx, ops); err != nil {
+		return fmt.Errorf("cannot store keys: %w", err)
+	}
+	for _, o := range ops {
+		if o.err != nil {
+			l.report.fault(o.database, o.key, "not taken: "+o.err.Error())
+		}
+	}
+	return nil
+}
+
+func (l *loader) library(text []byte) error {
+	_, err := l.to.everywhere(l.ctx, 0, "FUNCTION", "LOAD", "REPLACE", text)
+	if err != nil && !general(err) {
+		l.report.fault(0, text[:min(len(text), 60)], "this library of functions was not taken: "+err.Error())
+		return nil
+	}
+	return err
+}
+
+// piecesAtOnce is the number of commands in a pipeline of inPieces.
+const piecesAtOnce = 256
+
+// inPieces builds a large collection with many commands. They must not be repeated, so after an error it begins anew.
+func (l *loader) inPieces(k *rdb.Key) error {
+	var ops []*op
+	for _, args := range pieces(k) {
+		ops = append(ops, &op{database: k.Database, key: k.Name, args: args})
+	}
+	err := l.to.retry(l.ctx, func() error {
+		for some := range slices.Chunk(ops, piecesAtOnce) {
+			l.to.send(l.ctx, some, true)
+			if i := slices.IndexFunc(some, func(o *op) bool { return o.err != nil }); i >= 0 {
+				return some[i].err
+			}
+		}
+		return nil
+	})
+	if err == nil || general(err) {
+		return err
+	}
+	l.report.fault(k.Database, k.Name, "not taken: "+err.Error())
+	return l.to.do(l.ctx, ops[:1]) // deletes the part that is there
+}

@@ -1,0 +1,286 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+
+	"github.com/rldb/rldb/rdb"
+)
+
+// mirror repeats the writes of Redis at rldb. Wherever that might give another result, it copies the keys again instead:
+// after an error, and if a key may have expired at rldb before Redis has renewed it.
+//
+// Such a copy is ahead of the stream. So the commands on its key are left out, up to the offset at which it was made.
+type mirror struct {
+	loader
+	source *Server
+	specs  keySpecs
+	merges bool
+
+	database int
+	offset   int64 // of the end of the last command
+
+	seed     maphash.Seed
+	expiries map[uint64]int64 // by the hash of a place. Too early a time does no harm
+	ahead    map[place]int64  // the offsets of copies
+	stale    map[place]bool   // to be copied again
+	repeats  []repeat         // not sent yet
+
+	writes, recopied int64
+}
+
+// place is a key of a database.
+type place struct {
+	database int
+	name     string
+}
+
+// repeat is a command on some keys.
+type repeat struct {
+	op
+	keys []place
+}
+
+// expiryMargin is how much a command's way and the clocks may differ, in ms.
+const expiryMargin = 5000
+
+func newMirror(ctx context.Context, source *Server, l loader, merges bool) (*mirror, error) {
+	specs, err := readKeySpecs(ctx, source)
+	return &mirror{
+		loader: l, source: source, specs: specs, merges: merges, seed: maphash.MakeSeed(),
+		expiries: map[uint64]int64{}, ahead: map[place]int64{}, stale: map[place]bool{},
+	}, err
+}
+
+// expires notes the expiry of a key, or that it has none.
+func (m *mirror) expires(p place, at int64) {
+	if h := maphash.Comparable(m.seed, p); at == 0 {
+		delete(m.expiries, h)
+	} else {
+		m.expiries[h] = at
+	}
+}
+
+func (m *mirror) mayHaveExpired(p place) bool {
+	at, has := m.expiries[maphash.Comparable(m.seed, p)]
+	return has && at <= now()+expiryMargin
+}
+
+// apply applies the next commands of the stream.
+func (m *mirror) apply(batch []command) error {
+	for i := range batch {
+		m.offset += int64(batch[i].size)
+		if err := m.take(&batch[i]); err != nil {
+			return err
+		}
+	}
+	maps.DeleteFunc(m.ahead, func(_ place, offset int64) bool { return offset <= m.offset })
+	return m.settle()
+}
+
+func (m *mirror) take(c *command) error {
+	switch c.name {
+	case "PING", "REPLCONF", "MULTI", "EXEC", "PUBLISH", "SPUBLISH":
+		return nil
+	case "SELECT":
+		m.database = int(c.number(1))
+		return nil
+	}
+	switch m.writes++; c.name {
+	case "SWAPDB":
+		return errors.New("a client has sent Redis SWAPDB, which cannot be followed: empty rldb, and import again")
+	case "FLUSHALL", "FLUSHDB", "FUNCTION", "SCRIPT":
+		return m.everywhere(c)
+	}
+	for _, part := range split(c) {
+		keys, err := m.specs.keysOf(m.ctx, m.source, &part, m.database)
+		if err != nil {
+			return err
+		}
+		m.plan(&part, keys)
+	}
+	return nil
+}
+
+// split returns a command for each key if that has the same effect. They may be in different slots.
+func split(c *command) (parts []command) {
+	name, step := c.name, map[string]int{"DEL": 1, "UNLINK": 1, "MSET": 2, "MSETNX": 2}[c.name]
+	if step == 0 {
+		return []command{*c}
+	}
+	if step == 2 {
+		name = "SET"
+	}
+	for words := range slices.Chunk(c.words[1:], step) {
+		parts = append(parts, command{name: name, words: append([][]byte{[]byte(name)}, words...)})
+	}
+	return parts
+}
+
+// plan decides whether a command is repeated or left out, or has its keys copied again.
+func (m *mirror) plan(c *command, keys []place) {
+	isAhead := func(p place) bool { return m.ahead[p] >= m.offset }
+	if len(keys) > 0 && !slices.ContainsFunc(keys, func(p place) bool { return !isAhead(p) }) {
+		return
+	}
+	replaces := c.replaces()
+	unsure := func(p place) bool {
+		return p.database >= databases || isAhead(p) || m.stale[p] || !replaces && m.mayHaveExpired(p)
+	}
+	if c.inexact() || slices.ContainsFunc(keys, unsure) {
+		m.distrust(keys)
+		return
+	}
+	if at := c.expiryAt(); len(keys) > 0 && (at > 0 || replaces || c.name == "PERSIST") {
+		m.expires(keys[0], c.number(at))
+	}
+	r := repeat{op{database: m.database, args: c.args()}, keys}
+	if len(keys) > 0 {
+		r.key = []byte(keys[0].name)
+	}
+	m.repeats = append(m.repeats, r)
+}
+
+// replaces reports whether the result of a command does not depend on the old value and expiry of its key.
+func (c *command) replaces() bool {
+	return c.name == "DEL" || c.name == "UNLINK" || c.name == "SET" && c.find(3, "NX", "XX", "KEEPTTL", "IFEQ") == 0
+}
+
+// inexact reports whether a command sets an expiry that depends on the time or on another key.
+func (c *command) inexact() bool {
+	switch c.name {
+	case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "GETEX", "RESTORE", "RESTORE-ASKING", "RENAME", "RENAMENX", "COPY", "MOVE",
+		"EVAL", "EVALSHA":
+		return true
+	}
+	return c.name == "SET" && c.find(3, "EX", "PX", "EXAT") > 0
+}
+
+func (m *mirror) distrust(keys []place) {
+	for _, p := range keys {
+		m.stale[p] = true
+	}
+}
+
+// settle sends the planned commands, and copies the keys that need it.
+func (m *mirror) settle() error {
+	ops := make([]*op, len(m.repeats))
+	for i := range ops {
+		ops[i] = &m.repeats[i].op
+	}
+	m.to.send(m.ctx, ops, true)
+	failed, passed := map[place]bool{}, false
+	for _, r := range m.repeats {
+		if r.err != nil && len(r.keys) == 0 {
+			m.report.fault(r.database, nil, fmt.Sprintf("%s was left out: %v", r.args[0], r.err))
+		}
+		if r.err != nil || slices.ContainsFunc(r.keys, func(p place) bool { return failed[p] }) {
+			for _, p := range r.keys {
+				failed[p], m.stale[p] = true, true
+			}
+		}
+		passed = passed || passing(r.err)
+	}
+	if m.repeats = nil; passed {
+		m.to.refresh(m.ctx)
+	}
+	for some := range slices.Chunk(slices.Collect(maps.Keys(m.stale)), copiesAtOnce) {
+		if err := m.copyAgain(some); err != nil {
+			return err
+		}
+	}
+	clear(m.stale)
+	return m.flush()
+}
+
+// everywhere sends a command to all nodes.
+func (m *mirror) everywhere(c *command) error {
+	flushes := c.name == "FLUSHALL" || c.name == "FLUSHDB"
+	if flushes && m.merges {
+		return fmt.Errorf("a client has sent Redis %s, which would also delete the keys that rldb had before", c.name)
+	}
+	if err := m.settle(); err != nil || c.name == "FLUSHDB" && m.database >= databases {
+		return err
+	}
+	database := 0
+	if c.name == "FLUSHDB" {
+		database = m.database
+	}
+	if flushes { // the copies are deleted, so no command must be left out
+		maps.DeleteFunc(m.ahead, func(p place, _ int64) bool { return c.name == "FLUSHALL" || p.database == database })
+	}
+	_, err := m.to.everywhere(m.ctx, database, c.args()...)
+	if err != nil && !general(err) && !flushes {
+		m.report.fault(m.database, nil, c.name+" was left out: "+err.Error())
+		return nil
+	}
+	return err
+}
+
+// copiesAtOnce is the number of keys that are read from Redis together.
+const copiesAtOnce = 64
+
+// copyAgain reads some keys from Redis, each with the offset at which it has that value, and stores them.
+func (m *mirror) copyAgain(places []place) error {
+	var ops []*op
+	for _, p := range places {
+		expiry := []any{"PEXPIRETIME", p.name}
+		if !m.specs.has("PEXPIRETIME") {
+			expiry[0] = "PTTL"
+		}
+		for _, args := range [][]any{{"MULTI"}, {"DUMP", p.name}, expiry, {"TIME"}, {"ROLE"}, {"EXEC"}} {
+			ops = append(ops, &op{database: p.database, args: args})
+		}
+	}
+	err := m.source.retry(m.ctx, func() error {
+		m.source.send(m.ctx, ops, true)
+		if i := slices.IndexFunc(ops, func(o *op) bool { return o.err != nil }); i >= 0 {
+			return ops[i].err
+		}
+		return nil
+	})
+	for i := 0; i < len(places) && err == nil; i++ {
+		err = m.store(places[i], ops[6*i+5].reply)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot copy keys of Redis again: %w", err)
+	}
+	return nil
+}
+
+// store stores a key as the transaction of copyAgain has returned it.
+func (m *mirror) store(p place, reply any) (err error) {
+	k := &rdb.Key{Database: p.database, Name: []byte(p.name)}
+	if at := as[int64](item(reply, 1)); at >= 0 && m.specs.has("PEXPIRETIME") {
+		k.ExpireAt = at
+	} else if at >= 0 {
+		k.ExpireAt = at + milliOf(item(reply, 2))
+	}
+	offset, ok := offsetOf(item(reply, 3))
+	if !ok {
+		return fmt.Errorf("ROLE has returned %v", item(reply, 3))
+	}
+	m.ahead[p] = offset
+	m.recopied++
+	if payload, exists := item(reply, 0).(string); exists {
+		if k.Value, err = rdb.Restore([]byte(payload), now()); err != nil {
+			k.Value = rdb.Value{Type: rdb.Module, Lost: err.Error()}
+		}
+	}
+	m.expires(p, k.ExpireAt)
+	return m.add(k)
+}
+
+// sourceOffset returns the end of the stream that Redis has written.
+func (m *mirror) sourceOffset() (int64, error) {
+	reply, err := m.source.client(m.source.options.Addr, 0).Do(m.ctx, "ROLE").Result()
+	offset, ok := offsetOf(reply)
+	if err == nil && !ok {
+		err = fmt.Errorf("ROLE has returned %v", reply)
+	}
+	return offset, err
+}

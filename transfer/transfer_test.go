@@ -1,0 +1,164 @@
+package transfer
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"pgregory.net/rapid"
+)
+
+// The integration tests move real data.
+
+func TestReadCommand(t *testing.T) {
+	for text, want := range map[string]error{
+		"*2\r\n$3\r\ndel\r\n$0\r\n\r\n": nil, "": io.EOF, "*1\r\n": io.ErrUnexpectedEOF, "*1": io.ErrUnexpectedEOF,
+		"*1\r\n$2147483647\r\nab": io.ErrUnexpectedEOF, "*0\r\n": errCommand, "PING\r\n": errCommand,
+		"*1\r\n$1\r\nab\r\n": errCommand, "*1\r\n$-1\r\n": errCommand, "*1\n$1\na\n": errCommand,
+	} {
+		c, err := readCommand(bufio.NewReader(strings.NewReader(text)))
+		if !errors.Is(err, want) || err == nil && (c.name != "DEL" || c.size != len(text)) {
+			t.Errorf("%q: %+v, %v; want %v", text, c, err, want)
+		}
+	}
+}
+
+func TestParseManifest(t *testing.T) {
+	for text, want := range map[string]string{
+		"file a.2.incr.aof seq 2 type i\nfile old seq 1 type h\nfile a.base.rdb seq 1 type b\n": "[a.base.rdb a.2.incr.aof]",
+		"\ufeff# note\r\nfile \"a b\" seq 1 type i startoffset 7\r\n":                           "[a b]",
+		"file ../a seq 1 type b\n": "line 1 does not name a file of this directory", "\nfile a\n": "line 2", "": "it lists no file",
+	} {
+		if names, err := parseManifest(text); !strings.Contains(fmt.Sprint(names, err), want) {
+			t.Errorf("%q: %q, %v; want %s", text, names, err, want)
+		}
+	}
+}
+
+func TestParseNodes(t *testing.T) {
+	members, primaries := parseNodes("a :1@2 myself,master - 0 0 1 connected 0-5 9\nb ::1:3@4,name master - 0 0 1 connected 16383\n", "h")
+	if got := fmt.Sprint(members, primaries[5:10], primaries[16383]); got != "[[::1]:3 h:1] [h:1    h:1][::1]:3" {
+		t.Error(got)
+	}
+}
+
+// TestPlan checks for some commands after a snapshot whether they are repeated, and which keys are copied again.
+func TestPlan(t *testing.T) {
+	for commands, want := range map[string]string{
+		"INCR n;RPOPLPUSH n m":                  "[INCR RPOPLPUSH] []",
+		"INCR old":                              "[] [old]",
+		"SET old v;INCR old":                    "[SET INCR] []",
+		"SET old v XX":                          "[] [old]",
+		"PEXPIREAT n 5;PERSIST n":               "[PEXPIREAT] [n]",
+		"SET n v PXAT 99999999999999;PERSIST n": "[SET PERSIST] []",
+		"SETEX n 9 v;RPOPLPUSH n m;INCR m":      "[] [m n]",
+		"INCR copied":                           "[] []",
+		"RPOPLPUSH copied m":                    "[] [copied m]",
+		"MSET n 1 copied 2;DEL n m":             "[SET DEL DEL] []",
+	} {
+		m := &mirror{seed: maphash.MakeSeed(), expiries: map[uint64]int64{}, stale: map[place]bool{}, ahead: map[place]int64{{0, "copied"}: 99}}
+		m.specs, m.offset = keySpecs{"RPOPLPUSH": {1, 2, 1, false}}, 1
+		m.expires(place{0, "old"}, now())
+		for text := range strings.SplitSeq(commands, ";") {
+			c := command{name: strings.Fields(text)[0], words: bytes.Fields([]byte(text))}
+			if m.specs["SET"] = (keySpec{1, 1, 1, false}); !m.specs.has(c.name) {
+				m.specs[c.name] = m.specs["SET"]
+			}
+			if err := m.take(&c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var repeated, stale []string
+		for _, r := range m.repeats {
+			repeated = append(repeated, string(r.args[0].([]byte)))
+		}
+		for p := range m.stale {
+			stale = append(stale, p.name)
+		}
+		if slices.Sort(stale); fmt.Sprint(repeated, stale) != want {
+			t.Errorf("%s: %v %v, want %s", commands, repeated, stale, want)
+		}
+	}
+}
+
+func TestSpool(t *testing.T) {
+	f, err := os.Create(filepath.Join(t.TempDir(), "spool"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	s, part := newSpool(f), bytes.Repeat([]byte("0123456"), spoolReuse/20)
+	for range 4 {
+		got := make([]byte, len(part))
+		_, _ = s.Write(part)
+		if _, err := io.ReadFull(s, got); err != nil || !bytes.Equal(got, part) {
+			t.Fatalf("other bytes were read: %v", err)
+		}
+	}
+	if stat, _ := f.Stat(); stat.Size() != int64(len(part)) {
+		t.Errorf("the file has %d bytes, want %d", stat.Size(), len(part))
+	}
+	go s.fill(io.MultiReader(strings.NewReader("last"), iotest.ErrReader(io.ErrClosedPipe)))
+	if got, err := io.ReadAll(s); string(got) != "last" || err != io.ErrClosedPipe {
+		t.Errorf("the end is %q, %v", got, err)
+	}
+}
+
+func compressed(b []byte) *bytes.Buffer {
+	var file bytes.Buffer
+	z := gzip.NewWriter(&file)
+	z.Write(b)
+	z.Close()
+	return &file
+}
+
+func TestIndex(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		keys := rapid.SliceOf(rapid.Custom(func(t *rapid.T) listed {
+			return listed{rapid.IntRange(0, 2).Draw(t, "database"), rapid.Int64Range(0, 9).Draw(t, "cursor"),
+				rapid.String().Draw(t, "name"), rapid.Int64().Draw(t, "version")}
+		})).Draw(t, "keys")
+		slices.SortFunc(keys, listed.compare)
+		var b []byte
+		for _, k := range keys {
+			b = k.append(b)
+		}
+		r, _ := newIndexReader(compressed(b))
+		end := listed{database: 1, cursor: 5}
+		first, _ := r.before(end, 3)
+		rest, err := r.before(listed{database: databases}, len(keys))
+		if err != nil || !slices.Equal(append(first, rest...), keys) || len(first) > 0 && first[len(first)-1].compare(end) >= 0 {
+			t.Fatalf("%v and %v, %v", first, rest, err)
+		}
+	})
+}
+
+func FuzzDecoders(f *testing.F) {
+	f.Add("*1\r\n$4\r\nPING\r\n")
+	f.Add("file a seq 1 type b")
+	f.Add("a h:1@2 master - 0 0 1 connected 0-5")
+	f.Add(string((&listed{name: "k"}).append(nil)))
+	f.Fuzz(func(t *testing.T, text string) {
+		if c, err := readCommand(bufio.NewReader(strings.NewReader(text))); err == nil && (c.size > len(text) || c.expiryAt() >= len(c.words)) {
+			t.Errorf("%+v", c)
+		}
+		if names, _ := parseManifest(text); slices.ContainsFunc(names, func(s string) bool { return len(s) > 1 && strings.Contains(s, "/") }) {
+			t.Errorf("%q are in other directories", names)
+		}
+		parseNodes(text, "h")
+		r, _ := newIndexReader(compressed([]byte(text)))
+		if keys, _ := r.before(listed{database: databases}, 99); 4*len(keys) > len(text) {
+			t.Errorf("%d keys", len(keys))
+		}
+	})
+}
