@@ -17,7 +17,7 @@ const module = "github.com/rldb/rldb"
 // explains, and why it may not import more. Packages that are not listed fail the test.
 var layers = map[string]struct{ may, why string }{
 	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics record
-		replication/peer replication/replica resp system`,
+		replication/peer replication/replica resp system transfer`,
 		"main wires everything"},
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/peer replication/repair replication/replica ring system`,
@@ -29,13 +29,15 @@ var layers = map[string]struct{ may, why string }{
 	"certs":      {"textfile", "certificates must not know who connects, nor the rest of the configuration"},
 	"clock":      {"", "the node's time must not know keys, connections or who is a member"},
 	"prefetch":   {"", "the processor's caches do not depend on what the bytes mean"},
+	"rdb":        {"", "Redis's formats are pure"},
+	"transfer":   {"rdb ring system", "the tools that move data are clients: they must not know how a node works"},
 	"uring":      {"", "system calls do not depend on what the bytes mean"},
 	"resp":       {"uring", "the front end must not know what commands mean or where data is stored"},
 	"collection": {"", "collections must not know where they are stored"},
 	"acl":        {"glob textfile", "users must not know connections, nodes or what commands do"},
 	"eviction":   {"", "policies are pure"},
 	"lua":        {"", "scripts are pure: commands, keys and replies are the Host's"},
-	"command": {`acl collection engine eviction glob lua metrics prefetch record replication/coordinator replication/replica resp ring`,
+	"command": {`acl collection engine eviction glob lua metrics prefetch rdb record replication/coordinator replication/replica resp ring`,
 		"commands must not know wire bytes, peers or the configuration"},
 	"metrics": {"", "figures look the same wherever they come from"},
 	"replication": {`engine record replication/coordinator replication/exact replication/quorum replication/remote replication/repair
@@ -83,7 +85,7 @@ var layers = map[string]struct{ may, why string }{
 var only = map[string]string{
 	"github.com/tidwall/redcon": "resp",
 	// bench disturbs clusters, and how long users are without writes depends on the client.
-	"github.com/redis/go-redis/v9":     ". cluster integration bench",
+	"github.com/redis/go-redis/v9":     ". cluster transfer integration bench",
 	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",

@@ -40,6 +40,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 		command, src.Args = check, args[1:]
 	} else if len(args) > 0 && args[0] == "ping" {
 		command, src.Args = ping, args[1:]
+	} else if len(args) > 0 && movers[args[0]].run != nil {
+		command = move
 	}
 	return command(src, stdout, stderr)
 }

@@ -57,6 +57,7 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	}
 	disk := conf.Files{Read: os.ReadFile, Replace: system.ReplaceFile}
 	n := &node{live: conf.NewLive(cfg, disk), log: log, closing: make(chan struct{})}
+	noteRedisFiles(cfg.Dir, log)
 	eng, err := openEngine(cfg, log)
 	if err != nil {
 		return nil, err
@@ -74,7 +75,8 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	n.commands = command.New(command.Options{
 		Store: n.store, Config: n.live, Settings: settings(cfg), Engine: cfg.Engine, Version: version,
 		Port: func() int { return int(n.port.Load()) }, File: cfg.File, Log: log, Shutdown: shutdown,
-		Durable: cfg.Durable(), Tidy: tidy(eng), Cluster: member,
+		TempFile: func() (command.TempFile, error) { return system.TempFile(cfg.Dir) },
+		Durable:  cfg.Durable(), Tidy: tidy(eng), Cluster: member,
 		Copies: copies, Quorums: command.Quorums{N: cfg.N, R: cfg.R, W: cfg.W, Sloppy: cfg.Sloppy},
 	})
 	if err := n.loadFiles(cfg); err != nil {

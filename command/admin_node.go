@@ -161,15 +161,15 @@ func replicationRows() []row {
 			since: since, complexity: "O(1)", summary: "Accepts only NO ONE, because this node is not a replica.",
 			syntax: "args(host-port{host port:integer}|no-one{NO ONE})"}
 	}
-	refused := func(name string, arity int, flags flag, since, syntax string) row {
-		return row{name: name, arity: arity, flags: flags, run: cmdNoReplication, since: since,
-			complexity: "O(1)", syntax: syntax,
-			summary: "Always fails, because nodes of rldb are not replicas of each other."}
-	}
+	const once = admin | noscript | noAsyncLoading | noMulti
 	return []row{
 		follow("replicaof", "5.0.0"), follow("slaveof", "1.0.0"),
-		refused("sync", 1, admin|noscript|noAsyncLoading|noMulti, "1.0.0", ""),
-		refused("psync", -3, admin|noscript|noAsyncLoading|noMulti, "2.8.0", "replicationid offset:integer"),
+		{name: "sync", arity: 1, flags: once, run: cmdSync, since: "1.0.0", complexity: "O(N) with N keys.",
+			summary: "Sends the keys as an RDB file, and closes the connection."},
+		{name: "replconf", arity: -1, flags: admin | noscript | loading | stale | allowBusy | anywhere, run: cmdReplConf,
+			since: "3.0.0", complexity: "O(1)", summary: "Says how SYNC must send its file."},
+		{name: "psync", arity: -3, flags: once, run: cmdNoReplication, since: "2.8.0", complexity: "O(1)",
+			syntax: "replicationid offset:integer", summary: "Always fails, because nodes of rldb are not replicas of each other."},
 		{name: "failover", arity: -1, flags: admin | noscript | stale, run: cmdFailover, since: "6.2.0",
 			complexity: "O(1)", summary: "Always fails, because there are no replicas that could take over.",
 			syntax: "[TO=target{host port:integer [FORCE]}] [ABORT] [TIMEOUT=milliseconds:integer]"},

@@ -53,6 +53,8 @@ func TestNodeCommands(t *testing.T) {
 		{"replicaof a b", "-ERR Invalid master port\r\n", ""},
 		{"replicaof a 99999", "-ERR Invalid master port\r\n", ""},
 		{"replicaof a 6379", "-" + errNoReplication + "\r\n", ""},
+		{"replconf listening-port 1", "+OK\r\n", ""},
+		{"replconf x y", "-ERR Unrecognized REPLCONF option: x\r\n", ""},
 		{"sync", "-" + errNoReplication + "\r\n", ""},
 		{"psync ? -1", "-" + errNoReplication + "\r\n", ""},
 		{"psync a", arityReply("psync"), ""},

@@ -35,6 +35,7 @@ type client struct {
 	quorum    coordinator.Quorum   // zero means the cluster's quorums
 	written   *coordinator.Written // tracks the copies of the client's last write; nil if there was none
 	nudging   nudging
+	wishes    syncWishes
 	// readUpTo is the end of the log that the client's replies so far depend on. wroteUpTo is the
 	// end of the part that the client may have written itself.
 	readUpTo, wroteUpTo engine.Position

@@ -80,6 +80,39 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	s.coordinator.Start(&x.request)
 }
 
+// runAside is Serve for a request of this node about one command, which no client has sent.
+func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
+	x, err := s.newServed(request)
+	if err != nil {
+		done(nil, 0, err)
+		return
+	}
+	c := x.call
+	x.done = done
+	switch c.claim(); {
+	case s.coordinator != nil:
+		c.inCluster(&x.request, x, aside{c, request}, c.flags())
+		x.request.Anywhere = true
+		s.coordinator.Start(&x.request)
+	default:
+		s.store.Start(c.txn, x)
+	}
+}
+
+// aside is a command of runAside that another node has to run.
+type aside struct {
+	call    *call
+	request [][]byte
+}
+
+func (a aside) Words() [][]byte { return a.request }
+
+func (a aside) Ran(result [][]byte) error {
+	l := openLetter(result)
+	a.call.takeResult(&l)
+	return l.end()
+}
+
 // newServed reads a request.
 func (s *Server) newServed(request [][]byte) (*served, error) {
 	l, x := openLetter(request), spareServed.Get().(*served)

@@ -2,21 +2,16 @@ package command
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/crc64"
 
 	"github.com/rldb/rldb/eviction"
+	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// dumpRows returns the rows of DUMP and RESTORE. The format of their payload, version 1:
-//
-//	0   format version
-//	1   type of the value
-//	2   the value: a string, or the body of a collection
-//	..  CRC-64/XZ of all bytes before it, 8 bytes, little-endian
-//
-// The format is rldb's own. Redis rejects it, and rldb rejects the payloads of Redis.
+// dumpRows returns the rows of DUMP and RESTORE. Their payloads are those of Redis.
 func dumpRows() []row {
 	return []row{
 		{name: "dump", arity: 2, flags: readonly, access: "RO access", run: cmdDump,
@@ -30,46 +25,70 @@ func dumpRows() []row {
 	}
 }
 
-const (
-	dumpVersion = 1
-	dumpHead    = 2
-	dumpFoot    = 8
-)
-
-var crcTable = crc64.MakeTable(crc64.ECMA)
-
 func cmdDump(c *call) {
-	if !c.exists(0) {
+	switch {
+	case !c.exists(0):
 		c.w.Null()
-		return
+	case !c.leaveToCopy(0):
+		c.w.Bulk(rdb.Dump(c.exported(0)))
 	}
-	if c.leaveToCopy(0) {
-		return
-	}
-	v := c.whole(0)
-	b := c.scratch(dumpHead + len(v) + dumpFoot)
-	b[0], b[1] = dumpVersion, byte(c.txn.Type(c.keys[0]))
-	n := dumpHead + move(b[dumpHead:], v)
-	binary.LittleEndian.PutUint64(b[n:], crc64.Checksum(b[:n], crcTable))
-	c.w.Bulk(b)
 }
 
-// parseDump returns the value in a payload of DUMP and its type, or an error text.
-func parseDump(b []byte) (kind record.Type, v []byte, wrong string) {
-	const damaged = "ERR DUMP payload version or checksum are wrong"
-	n := len(b) - dumpFoot
-	if n < dumpHead || b[0] != dumpVersion ||
-		binary.LittleEndian.Uint64(b[n:]) != crc64.Checksum(b[:n], crcTable) {
-		return 0, nil, damaged
-	}
-	kind, v = record.Type(b[1]), b[dumpHead:n]
-	if kind != record.String {
-		x, err := replica.OpenCollection(kind, v)
-		if err != nil || isMissing(kind, x) || replica.HasPages(kind, v) || x.Check(nil) != nil {
-			return 0, nil, "ERR Bad data format"
+// restored returns the value in a payload of DUMP and its type.
+func (c *call) restored(payload []byte) (kind record.Type, data []byte) {
+	const malformed = "ERR Bad data format"
+	if kind, data, is := parseOldDump(payload); is {
+		if kind != record.String && !isWhole(kind, data) {
+			c.stop(malformed)
 		}
+		if c.needsLog(kind != record.String) {
+			return kind, nil
+		}
+		return kind, c.spread(kind, data)
 	}
-	return kind, v, ""
+	v, err := rdb.Restore(payload, c.toUnix(c.now))
+	switch {
+	case errors.Is(err, rdb.ErrPayload):
+		c.stop("ERR " + err.Error())
+	case err != nil || v.Empty():
+		c.stop(malformed)
+	case v.Lost != "":
+		c.stop("ERR the value cannot be restored: " + v.Lost)
+	case c.needsLog(v.Type != rdb.String):
+		return kind, nil
+	}
+	kind, data, ok := c.imported(&v)
+	if !ok {
+		c.stop(malformed)
+	}
+	return kind, data
+}
+
+// needsLog reports whether the command must run again in the log of its slot, because it makes a collection.
+func (c *call) needsLog(collection bool) bool {
+	if collection && c.txn.Replicated() {
+		c.txn.NeedLog()
+	}
+	return c.txn.NeedsLog()
+}
+
+// isWhole reports whether a body is an intact collection that needs no other pages.
+func isWhole(kind record.Type, body []byte) bool {
+	x, err := replica.OpenCollection(kind, body)
+	return err == nil && !isMissing(kind, x) && !replica.HasPages(kind, body) && x.Check(nil) == nil
+}
+
+var oldDumpCRC = crc64.MakeTable(crc64.ECMA)
+
+// parseOldDump returns the value in a payload that version 0.1.0 has made. Such a payload is a 1, the type of the value,
+// a string or the body of a collection, and the CRC-64/XZ of all that, little-endian.
+func parseOldDump(b []byte) (kind record.Type, data []byte, is bool) {
+	const head, foot = 2, 8
+	n := len(b) - foot
+	if n < head || b[0] != 1 || binary.LittleEndian.Uint64(b[n:]) != crc64.Checksum(b[:n], oldDumpCRC) {
+		return 0, nil, false
+	}
+	return record.Type(b[1]), b[head:n], true
 }
 
 func cmdRestore(c *call) {
@@ -81,15 +100,11 @@ func cmdRestore(c *call) {
 	if at < 0 {
 		c.fail("ERR Invalid TTL value, must be >= 0")
 	}
-	kind, v, wrong := parseDump(c.args[3])
-	if wrong != "" {
-		c.fail(wrong)
-	}
 	if c.failed {
 		return
 	}
-	if kind != record.String && c.txn.Replicated() {
-		c.txn.NeedLog()
+	kind, v := c.restored(c.args[3])
+	if c.txn.NeedsLog() {
 		return
 	}
 	switch {
@@ -99,7 +114,7 @@ func cmdRestore(c *call) {
 		at += c.now // an overflow gives a time in the past, as in Redis
 	}
 	existed := c.exists(0)
-	c.txn.SetAs(kind, c.keys[0], c.spread(kind, v), at) // or deletes the key if the time has passed
+	c.txn.SetAs(kind, c.keys[0], v, at) // or deletes the key if the time has passed
 	if c.txn.SetUse(c.keys[0], use); c.exists(0) {
 		c.notify('n', "new", 0)
 		c.notify('g', "restore", 0)

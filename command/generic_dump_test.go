@@ -1,12 +1,17 @@
 package command
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"hash/crc64"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/record"
 	"pgregory.net/rapid"
 )
@@ -105,37 +110,66 @@ func TestDumpIsChecked(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := string(rapid.SliceOf(rapid.Byte()).Draw(rt, "value"))
 		payload := dumped(t, c, value)
-		if kind, got, wrong := parseDump([]byte(payload)); kind != record.String || string(got) != value || wrong != "" {
-			rt.Fatalf("%q becomes %q, %q", value, got, wrong)
+		c.do("RESTORE", "to", "0", payload, "REPLACE")
+		if got := c.do("GET", "to"); got != strconv.Quote(value) {
+			rt.Fatalf("%q becomes %s", value, got)
 		}
 		b := []byte(payload)
 		bit := rapid.IntRange(0, 8*len(b)-1).Draw(rt, "bit")
 		b[bit/8] ^= 1 << (bit % 8)
-		if _, got, wrong := parseDump(b); wrong == "" {
-			rt.Fatalf("bit %d of %x was flipped: %q", bit, payload, got)
-		}
-		if _, got, wrong := parseDump(b[:rapid.IntRange(0, len(b)-1).Draw(rt, "length")]); wrong == "" {
-			rt.Fatalf("%x was cut: %q", payload, got)
+		for _, damaged := range []string{string(b), payload[:rapid.IntRange(0, len(b)-1).Draw(rt, "length")]} {
+			if got := c.do("RESTORE", "to", "0", damaged, "REPLACE"); got != "-ERR DUMP payload version or checksum are wrong" {
+				rt.Fatalf("%x in the place of %x: %s", damaged, payload, got)
+			}
 		}
 	})
 }
 
-// TestUndumpFuture checks payloads that are intact, but have an unknown type or version.
-func TestUndumpFuture(t *testing.T) {
-	for head, want := range map[[2]byte]string{
-		{1, 0}: "",
-		{1, 7}: "ERR Bad data format",
-		{2, 0}: "ERR DUMP payload version or checksum are wrong",
+// oldPayload returns a payload of version 0.1.0.
+func oldPayload(version byte, kind record.Type, data []byte) string {
+	b := append([]byte{version, byte(kind)}, data...)
+	return string(binary.LittleEndian.AppendUint64(b, crc64.Checksum(b, oldDumpCRC)))
+}
+
+func TestRestorePayloads(t *testing.T) {
+	inOneSlot(t)
+	c := dialGeneric(t, newGenericNode(t, 2).addr)
+	hash, _ := collection.OpenHash(nil)
+	hash.Set([]byte("f"), []byte("v"))
+	twice := &rdb.Value{Type: rdb.Set, Items: [][]byte{[]byte("a"), []byte("a")}}
+	for _, x := range []struct{ payload, want, kind string }{
+		{oldPayload(1, record.String, []byte("value")), "+OK", "+string"},
+		{oldPayload(1, record.Hash, hash.Append(nil)), "+OK", "+hash"},
+		{oldPayload(1, 7, []byte("value")), "-ERR Bad data format", "+none"},
+		{oldPayload(2, record.String, []byte("value")), "-ERR DUMP payload version or checksum are wrong", "+none"},
+		{string(rdb.Dump(twice)), "-ERR Bad data format", "+none"},
+		{string(rdb.Dump(&rdb.Value{Type: rdb.List})), "-ERR Bad data format", "+none"},
 	} {
-		b := append(head[:], "value"...)
-		b = binary.LittleEndian.AppendUint64(b, crc64.Checksum(b, crcTable))
-		if _, _, wrong := parseDump(b); wrong != want {
-			t.Errorf("version %d, type %d: got %q, want %q", head[0], head[1], wrong, want)
+		c.do("DEL", "k")
+		if got, kind := c.do("RESTORE", "k", "0", x.payload), c.do("TYPE", "k"); got != x.want || kind != x.kind {
+			t.Errorf("%q: %s, %s; want %s, %s", x.payload, got, kind, x.want, x.kind)
 		}
 	}
 }
 
-// TestRestoreChecksPages damages bytes of collections, and makes the checksum of the payload right. RESTORE
+func TestRldbDump(t *testing.T) {
+	inOneSlot(t)
+	c := dialGeneric(t, newGenericNode(t, 2).addr)
+	c.do("SET", "k", "v")
+	for _, change := range [][]string{{"SET", "k", "v"}, {"EXPIRE", "k", "100"}, {"RENAME", "list", "k"}, {"LSET", "k", "0", "b"}, {"DEL", "k"}} {
+		c.do("RPUSH", "list", "a")
+		version, _, _ := strings.Cut(strings.TrimPrefix(c.do("RLDB.DUMP", "k"), "[:"), " ")
+		if got := c.do("RLDB.DUMP", "k", version); got != "[:"+version+"]" {
+			t.Errorf("before %q, with the version %s: %s", change, version, got)
+		}
+		c.do(change...)
+		if got := c.do("RLDB.DUMP", "k", version); got != c.do("RLDB.DUMP", "k") {
+			t.Errorf("after %q, with the version %s: %s", change, version, got)
+		}
+	}
+}
+
+// TestRestoreChecksPages damages bytes of collections in payloads of version 0.1.0, and makes the checksum of the payload right. RESTORE
 // must refuse the payload, or the value can be read and dumped.
 func TestRestoreChecksPages(t *testing.T) {
 	inOneSlot(t)
@@ -155,16 +189,12 @@ func TestRestoreChecksPages(t *testing.T) {
 		for i := range 1000 {
 			c.do(add(i)...)
 		}
-		text, err := strconv.Unquote(c.do("DUMP", key))
-		if err != nil {
-			t.Fatal(err)
-		}
+		kind, body := wholeValue(t, c, key)
 		refused := 0
-		for at := 1; at < len(text)-dumpFoot; at += 41 {
-			b := []byte(text[:len(text)-dumpFoot])
+		for at := 0; at < len(body); at += 41 {
+			b := slices.Clone(body)
 			b[at] ^= 1 << (at % 8)
-			b = binary.LittleEndian.AppendUint64(b, crc64.Checksum(b, crcTable))
-			got := c.do("RESTORE", "x", "0", string(b), "REPLACE")
+			got := c.do("RESTORE", "x", "0", oldPayload(1, kind, b), "REPLACE")
 			if got == "-ERR Bad data format" {
 				refused++
 				continue
@@ -172,7 +202,7 @@ func TestRestoreChecksPages(t *testing.T) {
 			if got != "+OK" {
 				t.Fatalf("%s, byte %d: %s", key, at, got)
 			}
-			if got := c.do(read[key]...); strings.HasPrefix(got, "-") && b[1] == text[1] {
+			if got := c.do(read[key]...); strings.HasPrefix(got, "-") {
 				t.Errorf("%s: byte %d was damaged, RESTORE accepts the payload, and then %s", key, at, got)
 			}
 		}
@@ -182,11 +212,40 @@ func TestRestoreChecksPages(t *testing.T) {
 	}
 }
 
-func FuzzUndump(f *testing.F) {
-	f.Add([]byte{1, 0, 'v'})
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if _, v, wrong := parseDump(b); wrong == "" && len(v)+dumpHead+dumpFoot != len(b) {
-			t.Fatalf("%x holds %x", b, v)
+// wholeValue returns the type of a collection, and its body with all pages.
+func wholeValue(t *testing.T, c *genericConn, key string) (record.Type, []byte) {
+	payload, err := strconv.Unquote(c.do("DUMP", key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := rdb.Restore([]byte(payload), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	kind, x := fillCollection(&v, func(collection.Value) {})
+	return kind, x.Append(nil)
+}
+
+// FuzzRestore checks that all values which package rdb accepts become intact collections.
+func FuzzRestore(f *testing.F) {
+	log := &rdb.Log{Entries: []rdb.Entry{{ID: rdb.ID{Ms: 1}, Fields: [][]byte{{'f'}, {'v'}}}}, Last: rdb.ID{Ms: 2}, Added: 1,
+		Groups: []rdb.Group{{Name: []byte("g"), Consumers: []rdb.Consumer{{}}, Pending: []rdb.Pending{{ID: rdb.ID{Ms: 1}}}}}}
+	for _, v := range []rdb.Value{{Type: rdb.Stream, Log: log}, {Type: rdb.SortedSet, Items: [][]byte{{'a'}}, Scores: []float64{1}}} {
+		var file bytes.Buffer
+		w := rdb.NewWriter(&file)
+		if err := errors.Join(w.Key(0, nil, 0, rdb.Dump(&v)), w.Close()); err != nil {
+			f.Fatal(err)
+		}
+		f.Add(file.Bytes())
+	}
+	f.Fuzz(func(t *testing.T, file []byte) {
+		parseOldDump(file)
+		k, err := rdb.NewReader(bytes.NewReader(file), func() int64 { return 0 }).Next()
+		if err != nil || k.Empty() || k.Type == rdb.String || k.Type > rdb.Stream {
+			return
+		}
+		if kind, x := fillCollection(&k.Value, func(collection.Value) {}); !isWhole(kind, x.Append(nil)) {
+			t.Errorf("%+v is damaged", k.Value)
 		}
 	})
 }

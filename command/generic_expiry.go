@@ -158,3 +158,6 @@ func shifted(at, by int64) int64 {
 	}
 	return at + by
 }
+
+// toUnix is the inverse of fromUnix.
+func (c *call) toUnix(at int64) int64 { return shifted(at, c.srv.store.Ahead()) }

@@ -176,7 +176,7 @@ func (c *call) mustStore() bool {
 	return len(o) > 0 && (isMissing(o[0].kind, o[0].value) && o[0].value.Changed() || c.txn.Collections().Full())
 }
 
-// expecter is a collection that can be told which members it will be asked for.
+// expecter is a collection that can prepare for the members of the next commands.
 type expecter interface{ Expect(members [][]byte) }
 
 // appendMember appends the member that a command names, if it does.

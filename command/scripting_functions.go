@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/rldb/rldb/lua"
+	"github.com/rldb/rldb/rdb"
 )
 
 // library is a script that has registered functions for FCALL.
@@ -220,8 +221,7 @@ const (
 	restoreFlush                        // remove all
 )
 
-// dumpMagic begins the result of FUNCTION DUMP, which is also the content of the file. The texts of the libraries follow, each after its
-// length, and then a checksum.
+// dumpMagic begins the file of the libraries. Their texts follow, each after its length, and then a checksum.
 const dumpMagic = "rldb functions 1\n"
 
 var (
@@ -237,14 +237,22 @@ func dumpOf(byName map[string]*library) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
+// dump returns the result of FUNCTION DUMP, in Redis's format.
 func (a *libraries) dump() []byte {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	return dumpOf(a.byName)
+	var values []*rdb.Value
+	for _, x := range sortedLibraries(a.byName) {
+		values = append(values, &rdb.Value{Type: rdb.Library, Items: [][]byte{[]byte(x.text)}})
+	}
+	return rdb.Dump(values...)
 }
 
-// parseLibraries returns the texts of the libraries in the result of FUNCTION DUMP.
+// parseLibraries returns the texts of the libraries in their file, or in the result of FUNCTION DUMP.
 func parseLibraries(b []byte) (texts []string, err error) {
+	if !bytes.HasPrefix(b, []byte(dumpMagic)) {
+		return rdb.RestoreLibraries(b)
+	}
 	end := len(b) - 4
 	if end < len(dumpMagic) || string(b[:len(dumpMagic)]) != dumpMagic ||
 		binary.BigEndian.Uint32(b[end:]) != crc32.Checksum(b[:end], castagnoli) {

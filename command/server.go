@@ -3,6 +3,7 @@ package command
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -83,14 +84,23 @@ type Options struct {
 	// the store.
 	Copies  Copies
 	Quorums Quorums
+	// TempFile returns an empty file that ends when it is closed.
+	TempFile func() (TempFile, error)
 	// Shutdown stops the node, for SHUTDOWN. It returns at once.
 	Shutdown func()
+}
+
+// TempFile is a file for data that is needed only for a while.
+type TempFile interface {
+	io.ReadWriteSeeker
+	io.Closer
 }
 
 // Server executes commands. It is the Handler of the front end. Many workers may use it at the same
 // time; each of its parts has its own lock.
 type Server struct {
 	table    *table
+	syncs    atomic.Int32 // transfers under way
 	store    *replica.Store
 	front    Front
 	config   Config

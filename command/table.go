@@ -28,6 +28,7 @@ func allRows() []row {
 		{"string", stringRows()}, {"bitmap", bitmapRows()}, {"generic", genericRows()}, {"generic", sortRows()},
 		{"transactions", transactionRows()}, {"connection", connectionRows()}, {"server", serverRows()},
 		{"pubsub", pubsubRows()}, {"scripting", scriptingRows()}, {"cluster", clusterRows()}, {"string", rldbRows()},
+		{"generic", exportRows()},
 	} {
 		for _, r := range group.rows {
 			r.group = cmp.Or(r.group, group.name)

@@ -11,6 +11,9 @@ Usage: rldb [--config FILE] [--KEY VALUE]...
        rldb [redis-server] [FILE] [--KEY VALUE...]...
        rldb check [--config FILE] [--dir DIR]   (verify the data of a stopped node)
        rldb ping [HOST[:PORT]] [--config FILE]  (check whether a node answers)
+       rldb import SOURCE [--to URL]            (copy the keys of Redis)
+       rldb backup DIR [--from URL]             (save the keys of a running node)
+       rldb restore DIR [--to URL]              (load them again)
 
 Each key below is a flag (--maxclients 500 or --maxclients=500), an environment
 variable (RLDB_MAXCLIENTS=500), and a key of the JSON object in the config file

@@ -121,6 +121,7 @@ type Session struct {
 	kept       []*Kept  // input that running commands keep
 	laters     []*Later // the Laters whose replies are not in the output yet, in order
 	hold       *Later   // the Later that stops the input
+	feed       *Feed    // stops it for good; may be nil
 	out        outQueue // output that the socket has not accepted yet
 	mem        int64    // this session's part of srv.mem
 	soft       time.Time
@@ -164,7 +165,7 @@ func (s *Session) init(srv *Server, tr transport, w Worker, win *window, remote,
 
 // ready reports whether the next command may be executed.
 func (s *Session) ready() bool {
-	return !s.closing && !s.broken && !s.stalled && s.hold == nil && len(s.laters) < maxLaters &&
+	return !s.closing && !s.broken && !s.stalled && s.hold == nil && s.feed == nil && len(s.laters) < maxLaters &&
 		(s.gate == nil || len(s.w.buf) < flushAt) &&
 		(s.backlog() == 0 || s.backlog() < s.srv.outputPause())
 }
@@ -378,6 +379,9 @@ func (s *Session) settle() {
 		s.tr.giveBack(s.w.buf)
 		s.w.buf = nil
 	}
+	if s.feed != nil {
+		s.feed.settle()
+	}
 	s.account()
 	s.tr.interest(s.ready(), s.out.size > 0)
 }
@@ -419,7 +423,9 @@ func (s *Session) teardown() {
 	if s.gone {
 		return
 	}
-	s.gone = true
+	if s.gone = true; s.feed != nil {
+		close(s.feed.gone)
+	}
 	s.release()
 	s.worker.Close(s)
 	s.worker.Flush(s)

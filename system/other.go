@@ -14,3 +14,6 @@ func RaiseFiles(int) int { return math.MaxInt }
 func LockDir(dir string) (unlock func(), err error) {
 	return func() {}, os.MkdirAll(dir, 0o755)
 }
+
+// Taken returns false, because there are no locks.
+func Taken(*os.File) bool { return false }

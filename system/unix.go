@@ -44,3 +44,9 @@ func LockDir(dir string) (unlock func(), err error) {
 	}
 	return func() { f.Close() }, nil
 }
+
+// Taken reports whether another process has locked a file. If not, this one has the lock until it closes f, provided that
+// the file system has locks.
+func Taken(f *os.File) bool {
+	return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == syscall.EWOULDBLOCK
+}

@@ -141,7 +141,7 @@ func (f *follower) step(ctx context.Context) error {
 	}
 }
 
-// caughtUp is the number of bytes that may be missing when the operator is told to switch over.
+// caughtUp is the number of bytes that may be missing when the import reports that it has caught up.
 const caughtUp = 64 << 10
 
 // follow applies commands until ctx ends.

@@ -109,7 +109,7 @@ func (l *loader) library(text []byte) error {
 // piecesAtOnce is the number of commands in a pipeline of inPieces.
 const piecesAtOnce = 256
 
-// inPieces builds a large collection with many commands. They must not be repeated, so after an error it begins anew.
+// inPieces builds a large collection with many commands. They must not be repeated, so after an error it starts again.
 func (l *loader) inPieces(k *rdb.Key) error {
 	var ops []*op
 	for _, args := range pieces(k) {

@@ -244,3 +244,9 @@ func (s *Store) startScan(x *engine.Scan, done func(*engine.Scan)) {
 	x.Done = done
 	s.eng.StartScan(x)
 }
+
+// CursorOf returns the cursor at which a scan of a database finds a key.
+func (s *Store) CursorOf(database uint8, name []byte) Cursor {
+	k := s.ordered().stored(KeyIn(database, name))
+	return regionOf(&k).cursor() | Cursor(k.Hash>>hashShift)
+}

@@ -333,7 +333,7 @@ func (t *Txn) Abandon() {
 	}
 }
 
-// Revert is Abandon for a step that begins anew: it sees the old values again.
+// Revert is Abandon for a step that starts again: it sees the old values again.
 func (t *Txn) Revert() {
 	t.pages.reset()
 	t.marked = t.marked[:0]
