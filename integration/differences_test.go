@@ -44,7 +44,7 @@ func cannotBeEqual() []difference {
 		{what: "XINFO STREAM", why: "as XPENDING; and the nodes of Redis's radix tree are its own", how: sameButTimes},
 		{what: "XINFO CONSUMERS", why: "as XPENDING", how: sameButTimes},
 		{what: "RANDOMKEY", why: "random; checkRandomKey checks that the key exists", how: sameKind},
-		{what: "DUMP", why: "each server has its own format; dumpRestore checks it with RESTORE", how: sameKind},
+		{what: "DUMP", why: "rldb writes other encodings of the same format; TestFilesOfRedis exchanges payloads", how: sameKind},
 		{what: "HELLO", why: "ids, versions and modules differ", how: sameFields("server", "proto", "mode", "role")},
 		{what: "CLIENT ID", why: "the ids differ", how: sameKind},
 		{what: "CLIENT INFO", why: "ids, ports and buffers differ", how: sameKind},
@@ -128,7 +128,7 @@ func notSent() map[string]string {
 		sync    = "rldb refuses Redis replication"
 	)
 	return map[string]string{
-		"shutdown": ends, "sync": sync, "psync": sync, "replconf": sync, "failover": sync,
+		"shutdown": ends, "sync": "TestFilesOfRedis", "psync": sync, "replconf": "TestFilesOfRedis", "failover": sync,
 		"replicaof": sync, "slaveof": sync, "restore-asking": cluster,
 		"cluster": cluster, "readonly": cluster, "readwrite": cluster, "asking": cluster,
 		"migrate":      "it connects to another server; rldb does not have it",
@@ -139,8 +139,8 @@ func notSent() map[string]string {
 		"pfselftest":   "redis-server needs seconds for it",
 		"bgrewriteaof": "the memory engine has nothing to rewrite",
 		"script|debug": "scripts cannot be debugged", "script|help": "rldb has its own texts",
-		"function|load": "TestFunctions of package command", "function|dump": "rldb has its own format",
-		"function|restore": "rldb has its own format",
+		"function|load": "TestFunctions of package command", "function|dump": "TestFilesOfRedis",
+		"function|restore": "TestFilesOfRedis",
 		"client|tracking":  "its messages are no replies; the families tracking and invalidations",
 		"client|caching":   "as CLIENT TRACKING",
 		"save":             "the memory engine has nothing to save",

@@ -143,6 +143,23 @@ func mustBeEqual(t *testing.T, got, want map[string]string) {
 	}
 }
 
+// fetchRDB returns a directory with the dump.rdb that redis-cli gets from a server, and the keys that redis-check-rdb counts.
+func fetchRDB(t *testing.T, addr string) (dir string, keys int) {
+	t.Helper()
+	dir = t.TempDir()
+	for _, args := range [][]string{{"redis-cli", "-u", urlOf(addr), "--rdb", "dump.rdb"}, {"redis-check-rdb", "dump.rdb"}} {
+		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%q: %v: %s", args, err, out)
+		}
+		_, count, _ := strings.Cut(string(out), "[info] ")
+		_, _ = fmt.Sscanf(count, "%d keys read", &keys)
+	}
+	return dir, keys
+}
+
 // TestFilesOfRedis moves keys between redis-server and a node, as files and as payloads.
 func TestFilesOfRedis(t *testing.T) {
 	skipIfRedis(t)
@@ -166,14 +183,7 @@ func TestFilesOfRedis(t *testing.T) {
 	})
 
 	t.Run("redis-cli --rdb", func(t *testing.T) {
-		back := t.TempDir()
-		for _, args := range [][]string{{"redis-cli", "-p", node.port(), "--rdb", "dump.rdb"}, {"redis-check-rdb", "dump.rdb"}} {
-			cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-			cmd.Dir = back
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Fatalf("%q: %v: %s", args, err, out)
-			}
-		}
+		back, _ := fetchRDB(t, node.addr)
 		again := startRedis(t, nodeOptions{flags: []string{"--dir", back, "--sanitize-dump-payload", "yes"}})
 		mustBeEqual(t, content(t, again.addr), want)
 		says(t, mustDial(t, again.addr), ":42$", "FCALL", "answer", "0")
@@ -198,6 +208,16 @@ func TestFilesOfRedis(t *testing.T) {
 		}
 		mustBeEqual(t, content(t, node.addr), want)
 		mustBeEqual(t, content(t, ref.addr), want)
+	})
+
+	t.Run("a back-up through a pipe", func(t *testing.T) {
+		other := startNode(t, nodeOptions{noRace: true, requirepass: "secret"})
+		pipe := exec.CommandContext(t.Context(), "sh", "-c", `"$0" backup - --from "$1" | "$0" restore - --to "$2"`, nodeBinary(t, false), url, other.addr)
+		pipe.Env = append(childEnv(), "RLDB_REQUIREPASS=secret")
+		if out, err := pipe.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		mustMove(t, 0, "import", file, "--compare", "--to", "redis://:secret@"+other.addr)
 	})
 
 	t.Run("differences", func(t *testing.T) {
@@ -347,6 +367,15 @@ func TestMoveAndBackUp(t *testing.T) {
 	want := content(t, ref.addr)
 	mustBeEqual(t, c.content(), want)
 	t.Log(mustMove(t, 0, "import", urlOf(ref.addr), "--compare", "--to", url))
+
+	_, missing := fetchRDB(t, ref.addr)
+	for _, n := range c.nodes {
+		_, keys := fetchRDB(t, n.addr())
+		missing -= keys
+	}
+	if missing != 0 {
+		t.Errorf("the RDB files of the nodes lack %d keys", missing)
+	}
 
 	dir, acked := filepath.Join(t.TempDir(), "backups"), sync.Map{}
 	stop = writeLoad(t, c.nodes[2].addr(), func(i int) []string {
