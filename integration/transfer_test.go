@@ -342,7 +342,7 @@ func TestMoveAndBackUp(t *testing.T) {
 	must(t, cmd.Start())
 	printed := func(text string) {
 		t.Helper()
-		eventually(t, time.Minute+time.Duration(keys)*time.Millisecond/2, "the import says "+text, func() error {
+		eventually(t, time.Minute+time.Duration(keys)*time.Millisecond/5, "the import says "+text, func() error {
 			if !strings.Contains(out.String(), text) {
 				return fmt.Errorf("it has said %.2000s", out.String())
 			}

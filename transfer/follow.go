@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,7 +112,7 @@ func (f *follower) reconnect(ctx context.Context) error {
 	})
 	switch {
 	case err != nil:
-		return fmt.Errorf("cannot reach Redis any more; all writes that it has sent are applied: %w", err)
+		return fmt.Errorf("cannot reach Redis any more; its last writes may be missing: %w", err)
 	case !f.link.resumed:
 		return errors.New("cannot continue, because Redis has restarted or its repl-backlog-size is too small: empty rldb, and import again")
 	}
@@ -133,19 +134,29 @@ func (f *follower) step(ctx context.Context) error {
 			c = <-f.arrived
 			batch = append(batch, c)
 		}
-		if err := f.apply(batch); err != nil {
+		if err := f.apply(batch); err != nil || len(f.arrived) == aheadCommands {
 			return err
 		}
-		f.applied.Store(f.offset)
-		return nil
+		return f.settle()
 	}
 }
 
-// caughtUp is the number of bytes that may be missing when the import reports that it has caught up.
+// settle gives rldb all that was read.
+func (f *follower) settle() error {
+	err := f.copyStale()
+	if err == nil {
+		f.applied.Store(f.offset)
+	}
+	return err
+}
+
+// caughtUp is the number of bytes that may be missing when the import reports that it has caught up. So may those
+// that have come since it last looked.
 const caughtUp = 64 << 10
 
 // follow applies commands until ctx ends.
 func (f *follower) follow(ctx context.Context) error {
+	var before int64 // the end of the stream when Redis was last asked
 	for told, asked := false, (time.Time{}); ctx.Err() == nil; {
 		if err := f.step(ctx); err != nil {
 			return err
@@ -154,13 +165,17 @@ func (f *follower) follow(ctx context.Context) error {
 			continue
 		}
 		asked = time.Now()
-		switch end, err := f.sourceOffset(); {
-		case err != nil: // the link notices that, too
-		case !told && end-f.offset <= caughtUp:
+		end, err := f.sourceOffset()
+		if err != nil { // the link notices that, too
+			continue
+		}
+		recent, behind := end-cmp.Or(before, end), max(end-f.applied.Load(), 0)
+		switch before = end; {
+		case !told && behind <= max(caughtUp, recent):
 			told = true
 			f.report.say("caught up. To switch over, stop the writes to Redis, press Control-C here, and connect the clients to rldb")
 		case f.report.due():
-			f.report.say("following: %d writes repeated, %d keys copied again, %d bytes behind", f.writes, f.recopied, max(end-f.offset, 0))
+			f.report.say("following: %d writes repeated, %d keys copied again, %d bytes behind", f.writes, f.recopied, behind)
 		}
 	}
 	return nil
@@ -174,7 +189,7 @@ func (f *follower) finish() error {
 			<-time.After(acknowledgeEvery)
 		}
 		end, err := f.sourceOffset()
-		for err == nil && f.offset < end {
+		for err == nil && f.applied.Load() < end {
 			err = f.step(f.ctx)
 		}
 		if err != nil {

@@ -79,8 +79,15 @@ func (m *mirror) apply(batch []command) error {
 		}
 	}
 	maps.DeleteFunc(m.ahead, func(_ place, offset int64) bool { return offset <= m.offset })
-	return m.settle()
+	if m.repeat(); len(m.stale) < mostStale {
+		return nil
+	}
+	return m.copyStale()
 }
+
+// mostStale is the number of keys from which they are copied although further commands are waiting. Otherwise a busy key
+// would be copied again and again, and the mirror might never catch up.
+const mostStale = 100_000
 
 func (m *mirror) take(c *command) error {
 	switch c.name {
@@ -166,8 +173,8 @@ func (m *mirror) distrust(keys []place) {
 	}
 }
 
-// settle sends the planned commands, and copies the keys that need it.
-func (m *mirror) settle() error {
+// repeat sends the planned commands.
+func (m *mirror) repeat() {
 	ops := make([]*op, len(m.repeats))
 	for i := range ops {
 		ops[i] = &m.repeats[i].op
@@ -188,6 +195,10 @@ func (m *mirror) settle() error {
 	if m.repeats = nil; passed {
 		m.to.refresh(m.ctx)
 	}
+}
+
+// copyStale copies the stale keys.
+func (m *mirror) copyStale() error {
 	for some := range slices.Chunk(slices.Collect(maps.Keys(m.stale)), copiesAtOnce) {
 		if err := m.copyAgain(some); err != nil {
 			return err
@@ -203,8 +214,8 @@ func (m *mirror) everywhere(c *command) error {
 	if flushes && m.merges {
 		return fmt.Errorf("a client has sent Redis %s, which would also delete the keys that rldb had before", c.name)
 	}
-	if err := m.settle(); err != nil || c.name == "FLUSHDB" && m.database >= databases {
-		return err
+	if m.repeat(); c.name == "FLUSHDB" && m.database >= databases {
+		return nil
 	}
 	database := 0
 	if c.name == "FLUSHDB" {
@@ -222,7 +233,7 @@ func (m *mirror) everywhere(c *command) error {
 }
 
 // copiesAtOnce is the number of keys that are read from Redis together.
-const copiesAtOnce = 64
+const copiesAtOnce = 256
 
 // copyAgain reads some keys from Redis, each with the offset at which it has that value, and stores them.
 func (m *mirror) copyAgain(places []place) error {
