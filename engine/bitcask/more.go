@@ -25,7 +25,7 @@ func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok
 	loc := parseLocation(old.Value)
 	s := o.dependOn(&k, loc)
 	e = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
-	if t.Mode == engine.MetaOnly {
+	if t.Mode == engine.MetaOnly || loc.value == 0 {
 		return e, true
 	}
 	if value, ok := o.seen.values[loc]; ok {

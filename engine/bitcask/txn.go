@@ -205,7 +205,8 @@ func (o *op) look(i int, old *engine.Entry) {
 	o.t.Old[i] = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
 	loc := parseLocation(old.Value)
 	s := o.dependOn(&o.t.Keys[i], loc)
-	if o.t.Mode == engine.MetaOnly {
+	if o.t.Mode == engine.MetaOnly || loc.value == 0 { // an empty value is not worth a read
+		v.err = nil
 		return
 	}
 	if !v.have || v.loc != loc {
