@@ -251,7 +251,7 @@ func (c *fdConn) received(ev uint32, own int, fresh []byte, errno syscall.Errno)
 		}
 		return
 	}
-	s.srv.netIn.Add(int64(n))
+	s.srv.netIn.add(n)
 	s.arrived()
 	c.lastRead = n
 	s.in = s.in[:len(s.in)+own]

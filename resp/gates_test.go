@@ -22,7 +22,7 @@ func TestRepliesWaitAtTheirGate(t *testing.T) {
 		send(t, a, "echo 1\r\n")
 		send(t, b, "echo 2\r\n"+strings.Repeat("big 10000\r\n", 50)+"quit\r\n")
 		until(t, "both wait", func() bool { return waitAt(first) == 2 })
-		if n := srv.netOut.Load(); n != 0 {
+		if n := srv.Counters().Out; n != 0 {
 			t.Fatalf("%d bytes were sent before their gate was opened", n)
 		}
 		h.gate.Store(second)

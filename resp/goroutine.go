@@ -85,7 +85,7 @@ func (c *netConn) received(b []byte, err error) bool {
 		return false
 	}
 	if len(b) > 0 {
-		s.srv.netIn.Add(int64(len(b)))
+		s.srv.netIn.add(len(b))
 		s.arrived()
 		s.run(b)
 	}

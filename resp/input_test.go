@@ -138,10 +138,10 @@ func TestCommandsAreCutAnywhere(t *testing.T) {
 		}()
 		for rest := input.String(); rest != ""; {
 			n := min(len(rest), rapid.OneOf(rapid.IntRange(1, 100), rapid.IntRange(1, 3*readSize)).Draw(r, "piece"))
-			before := srv.netIn.Load()
+			before := srv.Counters().In
 			send(t, nc, rest[:n])
 			rest = rest[n:]
-			until(t, "the server has read the piece", func() bool { return srv.netIn.Load()-before >= int64(n) })
+			until(t, "the server has read the piece", func() bool { return srv.Counters().In-before >= int64(n) })
 		}
 		if err := <-answered; err != nil {
 			r.Fatal(err)

@@ -2,7 +2,10 @@
 
 package resp
 
-import "net"
+import (
+	"net"
+	"time"
+)
 
 // loop is unused: without epoll each connection has a goroutine.
 type loop struct{}
@@ -16,6 +19,8 @@ func newCrew(*Server, int, bool) (*crew, error) { return &crew{[]*loop{{}}}, nil
 func (c *crew) choose() *loop { return c.loops[0] }
 
 func (*crew) serving() int { return 0 }
+
+func (*crew) work() (rounds int64, busy time.Duration) { return 0, 0 }
 
 func (*crew) halt() {}
 

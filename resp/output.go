@@ -138,7 +138,7 @@ func (s *Session) sendable() []byte {
 
 // sent removes the first n bytes of the replies that sendable has returned.
 func (s *Session) sent(n int) {
-	s.srv.netOut.Add(int64(n))
+	s.srv.netOut.add(n)
 	if s.out.size == 0 {
 		s.w.buf = s.w.buf[:copy(s.w.buf, s.w.buf[n:])]
 		return
@@ -153,7 +153,7 @@ func (s *Session) sent(n int) {
 // socket does not accept is moved to s.out without a copy.
 func (s *Session) writeDirect() {
 	n, err := s.tr.write(s.w.buf)
-	s.srv.netOut.Add(int64(n))
+	s.srv.netOut.add(n)
 	if err != nil {
 		s.broken = true
 		return
@@ -178,7 +178,7 @@ func (s *Session) writeOut() {
 		}
 	}
 	n, err := s.out.write(s.tr.write, s.tr.giveBack)
-	s.srv.netOut.Add(int64(n))
+	s.srv.netOut.add(n)
 	if n > 0 {
 		s.active.Store(nowMilli()) // a client that reads a large reply is not idle
 	}

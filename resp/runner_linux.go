@@ -27,8 +27,9 @@ type runner struct {
 	gather  gathering
 	began   time.Duration // start of the last round, if it has served a request; otherwise 0
 
-	slept atomic.Int64 // total time asleep before since, in ns
-	since atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
+	rounds atomic.Int64 // number of rounds since the start
+	slept  atomic.Int64 // total time asleep before since, in ns
+	since  atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
 
 	waker // ep is used while it has no loops
 
@@ -111,6 +112,7 @@ func (r *runner) handle(n int) {
 		drain(r.wakeFD)
 		return
 	}
+	r.rounds.Add(1)
 	now, events, full := sinceStart(), r.events[:n], n == len(r.events)
 	for i := range events {
 		if r.loops[0].ready(r, &events[i], now) || full {
@@ -301,8 +303,9 @@ func sinceStart() time.Duration { return time.Since(started) + 1 }
 type crew struct {
 	loops     []*loop
 	runners   []*runner
-	active    atomic.Int64 // number of runners that serve
-	traffic   func() int64 // returns the bytes received and sent since the start
+	active    atomic.Int64  // number of runners that serve
+	traffic   func() int64  // returns the bytes received and sent since the start
+	began     time.Duration // as returned by sinceStart
 	stop      chan struct{}
 	measuring sync.WaitGroup // waits for the goroutine that measures the load
 	wg        sync.WaitGroup // waits for the runners
@@ -310,7 +313,7 @@ type crew struct {
 
 // newCrew starts n loops. With adapt, one runner serves them at first.
 func newCrew(srv *Server, n int, adapt bool) (*crew, error) {
-	c := &crew{stop: make(chan struct{}), traffic: func() int64 { return srv.netIn.Load() + srv.netOut.Load() }}
+	c := &crew{stop: make(chan struct{}), traffic: srv.traffic, began: sinceStart()}
 	for range n {
 		l, err := newLoop(srv)
 		if err == nil {
@@ -367,6 +370,16 @@ func (c *crew) choose() *loop {
 
 // serving returns the number of runners that serve.
 func (c *crew) serving() int { return int(c.active.Load()) }
+
+// work returns the number of rounds of all runners, and the time for which they were awake.
+func (c *crew) work() (rounds int64, busy time.Duration) {
+	now := sinceStart()
+	for _, r := range c.runners {
+		rounds += r.rounds.Load()
+		busy += max(0, now-c.began-time.Duration(r.sleptUntil(int64(now))))
+	}
+	return rounds, busy
+}
 
 // adapt adapts the number of serving runners to the load.
 func (c *crew) adapt() {

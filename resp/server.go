@@ -36,6 +36,12 @@ type Counters struct {
 	Accepted, Rejected int64 // connections
 	Evicted            int64 // clients that were closed because of Limits.ClientMemory
 	In, Out            int64 // bytes
+	Reads, Writes      int64 // that have moved these bytes
+
+	// Rounds is the number of rounds of the connection loops, and Busy the time for which the
+	// loops were awake. Both are 0 on systems without such loops.
+	Rounds int64
+	Busy   time.Duration
 }
 
 // Server accepts connections and serves their sessions.
@@ -51,8 +57,8 @@ type Server struct {
 	guests      atomic.Uint64 // index of the loop that gets the next guest
 	nextID      atomic.Int64
 	mem         atomic.Int64 // bytes of all client buffers
-	netIn       atomic.Int64
-	netOut      atomic.Int64
+	netIn       flow
+	netOut      flow
 	accepts     atomic.Int64
 	rejects     atomic.Int64
 	evicted     atomic.Int64
@@ -115,7 +121,11 @@ func (s *Server) outputPause() int {
 
 // Counters returns the server's totals.
 func (s *Server) Counters() Counters {
-	return Counters{s.accepts.Load(), s.rejects.Load(), s.evicted.Load(), s.netIn.Load(), s.netOut.Load()}
+	c := Counters{Accepted: s.accepts.Load(), Rejected: s.rejects.Load(), Evicted: s.evicted.Load()}
+	c.In, c.Reads = s.netIn.totals()
+	c.Out, c.Writes = s.netOut.totals()
+	c.Rounds, c.Busy = s.crew.work()
+	return c
 }
 
 // Listen accepts connections at a "tcp" address or a "unix" path until Close. If tc is not nil,
@@ -314,6 +324,7 @@ func (s *Server) cron() {
 		case <-s.stop:
 			return
 		case now := <-tick.C:
+			s.traffic() // so that the flows do not overflow
 			lim := s.Limits()
 			if lim.IdleTimeout <= 0 && lim.Normal.Soft <= 0 && lim.PubSub.Soft <= 0 {
 				continue
