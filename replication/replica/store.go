@@ -53,6 +53,9 @@ type Counters struct {
 	Expired int64 // keys that became invisible because they had expired
 	Damaged int64 // records that were found damaged and not written again yet
 
+	SweepTime time.Duration // spent on the search for expired keys, and on their removal
+	SweepsCut int64         // rounds of the sweep that used up their time
+
 	// Siblings is the current number of keys with several values. An expired value counts until its
 	// bytes are cut.
 	Siblings int64
@@ -93,6 +96,8 @@ type Store struct {
 	siblings  atomic.Int64 // entries with several values whose bytes were not cut
 	deadNames atomic.Int64 // bytes of the names of dead entries
 	expired   atomic.Int64
+	sweepTime atomic.Int64 // ns
+	sweepsCut atomic.Int64
 	changes   atomic.Int64
 	sweepOff  atomic.Bool
 	keeping   atomic.Bool // see KeepExpired
@@ -270,6 +275,7 @@ func (s *Store) UsedBytes() int64 { return s.eng.UsedBytes() }
 // Counters returns the counters of the store.
 func (s *Store) Counters() Counters {
 	c := Counters{Expired: s.expired.Load(), Damaged: s.damaged.n.Load(), Siblings: s.siblings.Load()}
+	c.SweepTime, c.SweepsCut = time.Duration(s.sweepTime.Load()), s.sweepsCut.Load()
 	if s.logged != nil {
 		c.Expired += s.logged.store.expired.Load()
 	}

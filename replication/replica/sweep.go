@@ -32,8 +32,7 @@ func (s *Store) sweepLoop() {
 			return
 		case start := <-tick.C:
 			if s.sweeps() && !s.sealed.Load() && (s.replicated || s.expiring.Load() > 0) {
-				until := start.Add(sweepWork)
-				sw.round(func() bool { return time.Now().After(until) })
+				sw.timedRound(start.Add(sweepWork))
 			}
 			if !s.replicated {
 				until := time.Now().Add(sweepWork)
@@ -72,6 +71,18 @@ func (s *Store) Sweep() {
 	}
 	s.collectGarbage(func() bool { return false })
 	s.grower.round(func() bool { return false })
+}
+
+// timedRound is a round that ends at a time. It is counted.
+func (w *sweeper) timedRound(until time.Time) {
+	began, cut := time.Now(), false
+	w.round(func() bool {
+		cut = time.Now().After(until)
+		return cut
+	})
+	if w.store.sweepTime.Add(int64(time.Since(began))); cut {
+		w.store.sweepsCut.Add(1)
+	}
 }
 
 // round processes the slots that are due until late returns true.
