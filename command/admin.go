@@ -35,6 +35,10 @@ type totals struct {
 	front   resp.Counters
 	expired int64
 	evicted int64
+
+	sweepTime time.Duration
+	sweepsCut int64
+	exceeded  time.Duration // see evictor.above
 }
 
 func (a *adminState) init(started time.Time) {
@@ -52,13 +56,23 @@ func (s *Server) totals() totals {
 	now.front.Rejected -= since.front.Rejected
 	now.front.In -= since.front.In
 	now.front.Out -= since.front.Out
+	now.front.Reads -= since.front.Reads
+	now.front.Writes -= since.front.Writes
+	now.front.Rounds -= since.front.Rounds
+	now.front.Busy = max(0, now.front.Busy-since.front.Busy)
+	now.sweepTime -= since.sweepTime
+	now.sweepsCut -= since.sweepsCut
+	now.exceeded -= since.exceeded
 	now.expired -= since.expired
 	now.evicted -= since.evicted
 	return now
 }
 
 func (s *Server) grandTotals() totals {
-	return totals{front: s.front.Counters(), expired: s.store.Counters().Expired, evicted: s.evictor.evicted.Load()}
+	store := s.store.Counters()
+	_, exceeded := s.evictor.above.durations(time.Now())
+	return totals{front: s.front.Counters(), expired: store.Expired, evicted: s.evictor.evicted.Load(),
+		sweepTime: store.SweepTime, sweepsCut: store.SweepsCut, exceeded: exceeded}
 }
 
 // resetStats resets all counters in INFO.

@@ -281,3 +281,27 @@ func (w *waits) count() int {
 	defer w.mu.Unlock()
 	return w.blocked
 }
+
+// census returns the number of blocked clients with a timeout, the number of keys for which clients wait, and the
+// number of those keys whose deletion ends a wait.
+func (w *waits) census() (timed, keys, untilGone int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ends := map[place]bool{}
+	for _, x := range w.of {
+		if x.later == nil {
+			continue
+		}
+		if timed += bit(x.timer != nil); x.again == nil {
+			continue
+		}
+		for _, t := range x.again.in {
+			key := place{database: t.q.at.database, name: t.q.at.name} // of any type
+			ends[key] = ends[key] || x.again.gone != ""
+		}
+	}
+	for _, yes := range ends {
+		untilGone += bit(yes)
+	}
+	return timed, len(ends), untilGone
+}

@@ -21,6 +21,7 @@ type evictor struct {
 	evicted atomic.Int64
 	stuck   atomic.Bool // the last attempt has found nothing to remove
 	writers pause       // that wait for room
+	above   stopwatch   // runs while the goroutine finds the node above maxmemory
 
 	begin sync.Once // starts the goroutine
 	wake  chan struct{}
@@ -76,7 +77,7 @@ func (e *evictor) wakeUp() {
 func (e *evictor) serve() {
 	for {
 		var later <-chan time.Time
-		if e.srv.Settings().evicts() && (e.srv.coordinator != nil || e.srv.excess() > 0) {
+		if e.srv.Settings().evicts() && (e.srv.coordinator != nil || e.srv.excess() > 0) || e.above.running() {
 			later = time.After(evictEvery)
 		}
 		select {
@@ -85,10 +86,15 @@ func (e *evictor) serve() {
 		case <-e.wake:
 		case <-later:
 		}
+		e.clock()
 		e.run(true)
+		e.clock()
 		e.writers.end()
 	}
 }
+
+// clock starts or stops the stopwatch.
+func (e *evictor) clock() { e.above.set(e.srv.Settings().evicts() && e.srv.excess() > 0, time.Now()) }
 
 // suspends makes room for a command, and reports whether the command must wait for more.
 func (e *evictor) suspends(c *call) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rldb/rldb/eviction"
 )
@@ -112,9 +113,15 @@ func TestNothingToEvict(t *testing.T) {
 	n, p := startCache(t)
 	p.do("SETRANGE large 500000 v") // a large argument would count too, for a moment
 	n.limit("volatile-lru", -300_000)
+	above := &n.srv.evictor.above
+	eventually(t, "the time above the limit counts", above.running)
 	p.play([]exchange{{"SET k v", "-" + errOOM + "\r\n"}, {"EXPIRE large 100", ":1\r\n"}})
 	eventually(t, "there is room", func() bool { return p.do("SET k v") == "+OK\r\n" })
 	p.play([]exchange{{"EXISTS large", ":0\r\n"}})
+	eventually(t, "the time above the limit ends", func() bool {
+		current, total := above.durations(time.Now())
+		return current == 0 && total > 0
+	})
 }
 
 // TestEvictionBoundsTransactions checks that a script cannot write without bound, although keys could be evicted.

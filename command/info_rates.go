@@ -30,6 +30,8 @@ type moment struct {
 	at       time.Time
 	commands int64
 	in, out  int64
+	rounds   int64
+	busy     time.Duration
 }
 
 // observe is called by a worker. now is the time at which its batch ended.
@@ -45,7 +47,7 @@ func (a *adminState) observe(s *Server, now time.Time) {
 
 func (s *Server) moment(now time.Time) moment {
 	n := s.front.Counters()
-	return moment{at: now, commands: s.stats.commands(), in: n.In, out: n.Out}
+	return moment{at: now, commands: s.stats.commands(), in: n.In, out: n.Out, rounds: n.Rounds, busy: n.Busy}
 }
 
 // seen updates the highest memory use, and returns it.
@@ -84,6 +86,19 @@ func (r *rates) rate(now moment) (commands, in, out float64) {
 	}
 	per := func(a, b int64) float64 { return max(0, float64(b-a)/span.Seconds()) }
 	return per(from.commands, now.commands), per(from.in, now.in), per(from.out, now.out)
+}
+
+// loops returns the rounds of the connection loops per second, and the average time of one, for the window that
+// ends now.
+func (r *rates) loops(now moment) (perSecond float64, each time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	from, span := r.begin(now.at)
+	if from == nil || now.rounds <= from.rounds {
+		return 0, 0
+	}
+	rounds := now.rounds - from.rounds
+	return float64(rounds) / span.Seconds(), max(0, now.busy-from.busy) / time.Duration(rounds)
 }
 
 // begin returns the first moment of the window, and the time to divide the growth since then by. If

@@ -133,3 +133,13 @@ func TestHistogramUpTo(t *testing.T) {
 		}
 	}
 }
+
+func TestLoopRates(t *testing.T) {
+	var r rates
+	now := time.Unix(1000, 0)
+	r.note(moment{at: now, rounds: 10, busy: time.Second})
+	perSecond, each := r.loops(moment{at: now.Add(time.Second), rounds: 170, busy: time.Second + 320*time.Microsecond})
+	if perSecond != 100 || each != 2*time.Microsecond {
+		t.Errorf("160 rounds of 2 µs in the window: %v a second, each %v", perSecond, each)
+	}
+}

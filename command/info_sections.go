@@ -2,8 +2,13 @@ package command
 
 import (
 	"fmt"
+	"hash/fnv"
 	"os"
 	"runtime"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/rldb/rldb/engine"
@@ -25,9 +30,13 @@ func (w *infoWriter) server() {
 	w.Field("rldb_engine", s.opt.Engine)
 	w.Field("redis_git_sha1", "00000000")
 	w.Field("redis_git_dirty", 0)
+	w.Field("redis_build_id", buildID())
 	w.Field("redis_mode", s.mode())
 	w.Field("os", runtime.GOOS+" "+runtime.GOARCH)
 	w.Field("arch_bits", 32<<(^uint(0)>>63))
+	w.Field("monotonic_clock", "Go runtime")
+	w.Field("multiplexing_api", multiplexing)
+	w.lines("atomicvar_api:go-sync-atomic gcc_version:0.0.0")
 	w.Field("go_version", runtime.Version())
 	w.Field("process_id", os.Getpid())
 	w.Field("process_supervised", "no")
@@ -47,6 +56,34 @@ func (w *infoWriter) server() {
 		threads = 1
 	}
 	w.Field("io_threads_active", threads)
+	w.listeners()
+}
+
+// buildID is a hash of what the binary says about its sources and its compiler.
+var buildID = sync.OnceValue(func() string {
+	h := fnv.New64a()
+	if info, ok := debug.ReadBuildInfo(); ok {
+		h.Write([]byte(info.String()))
+	}
+	return fmt.Sprintf("%x", h.Sum64())
+})
+
+// listeners writes where clients can connect. Each kind of listener has a fixed number.
+func (w *infoWriter) listeners() {
+	s, binds := w.srv, ""
+	for address := range strings.FieldsSeq(s.setting("bind", "")) {
+		binds += ",bind=" + address
+	}
+	port, tlsPort := strconv.Itoa(s.opt.Port()), s.setting("tls-port", "0")
+	if port != "0" && port != tlsPort {
+		w.Field("listener0", "name=tcp"+binds+",port="+port)
+	}
+	if path := s.setting("unixsocket", ""); path != "" {
+		w.Field("listener1", "name=unix,bind="+path)
+	}
+	if binds != "" && tlsPort != "0" {
+		w.Field("listener2", "name=tls"+binds+",port="+tlsPort)
+	}
 }
 
 // clock writes how far this machine's clock is ahead of most members' clocks, and how far Unix time
@@ -82,7 +119,10 @@ func (w *infoWriter) clients() {
 	w.Field("blocked_clients", s.waits.count()+s.pause.suspended())
 	tracking, _, _, _ := s.tracking.counts()
 	w.Both("tracking_clients", tracking, "rldb_tracking_clients", "Clients that use CLIENT TRACKING.")
-	w.lines("clients_in_timeout_table:0")
+	timed, keys, untilGone := s.waits.census()
+	w.Field("clients_in_timeout_table", timed)
+	w.Field("total_blocking_keys", keys)
+	w.Field("total_blocking_keys_on_nokey", untilGone)
 }
 
 // scripts writes the numbers of scripts and the memory of their texts. The memory of the interpreters is
@@ -127,13 +167,16 @@ func (w *infoWriter) memory() {
 	w.bytes("maxmemory", s.Settings().MaxMemory)
 	w.Metric("rldb_memory_max_bytes", "maxmemory; 0 is no limit.", s.Settings().MaxMemory)
 	w.Field("maxmemory_policy", s.setting("maxmemory-policy", "noeviction"))
-	w.Field("mem_fragmentation_ratio", fmt.Sprintf("%.2f", float64(m.rss)/float64(max(m.used, 1))))
-	w.Field("mem_fragmentation_bytes", m.rss-m.used)
+	w.overhead("allocator_frag", m.heapUsed, m.heapLive)
+	w.overhead("allocator_rss", m.mapped, m.heapUsed)
+	w.overhead("rss_overhead", m.rss, m.mapped)
+	w.overhead("mem_fragmentation", m.rss, m.used)
 	w.Field("mem_not_counted_for_evict", s.notCounted())
 	w.lines("mem_replication_backlog:0 mem_total_replication_buffers:0 " +
 		"mem_clients_slaves:0")
 	w.Both("mem_clients_normal", m.clients, "rldb_client_memory_bytes", "Memory of clients' buffers.")
-	w.lines("mem_cluster_links:0 mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +
+	w.Field("mem_cluster_links", s.linkMemory())
+	w.lines("mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +
 		"lazyfree_pending_objects:0 lazyfreed_objects:0")
 	w.Metric("rldb_keys", "Keys that are stored.", w.srv.store.Keys()+w.srv.store.Dead())
 	w.Metric("rldb_engine_live_bytes", "Keys and values with what belongs to them.", m.engine.LiveBytes)
@@ -142,6 +185,22 @@ func (w *infoWriter) memory() {
 	if !s.opt.Durable {
 		w.engineStats(m.engine)
 	}
+}
+
+// overhead writes by how much a size exceeds another one, as a ratio and in bytes.
+func (w *infoWriter) overhead(name string, size, base int64) {
+	w.Field(name+"_ratio", fmt.Sprintf("%.2f", float64(size)/float64(max(base, 1))))
+	w.Field(name+"_bytes", size-base)
+}
+
+// linkMemory returns the bytes that wait to be sent to other members.
+func (s *Server) linkMemory() (n int64) {
+	if s.cluster != nil {
+		for _, l := range s.cluster.Links() {
+			n += l.Allocated
+		}
+	}
+	return n
 }
 
 // engineStats writes the engine's own fields.
@@ -167,16 +226,26 @@ func (w *infoWriter) cpu() {
 	w.Metric("rldb_process_cpu_seconds_total", "CPU time of the process.", system, "mode", "system")
 	w.Metric("rldb_goroutines", "Goroutines that exist.", runtime.NumGoroutine())
 	w.lines("used_cpu_sys_children:0.000000 used_cpu_user_children:0.000000")
+	// Any thread may run commands, so the whole process stands for Redis's main thread.
+	w.Field("used_cpu_sys_main_thread", fmt.Sprintf("%.6f", system.Seconds()))
+	w.Field("used_cpu_user_main_thread", fmt.Sprintf("%.6f", user.Seconds()))
 }
 
 func (w *infoWriter) keyspace() {
 	all := w.database(0, w.mine)
 	for d := uint8(1); d < replica.Databases; d++ {
-		if w.view == nil || w.view.advertised(replica.KeyIn(d, nil).Slot) {
+		if w.shows(replica.KeyIn(d, nil).Slot) {
 			all += w.database(d, replica.Database(d))
 		}
 	}
 	w.Metric("rldb_keys_expiring", "Keys that have an expiry.", all)
+}
+
+// shows reports whether this node counts the keys of the database in a slot. Clients of a cluster add up the
+// figures of all primaries. With forward a client asks only one node, so each owner counts its copy.
+func (w *infoWriter) shows(slot uint16) bool {
+	v := w.view
+	return v == nil || v.advertised(slot) || w.srv.Settings().Forward && !v.placeholder && v.owned.Has(slot)
 }
 
 // database writes the line of a database, unless it is empty. It returns the number of its keys that

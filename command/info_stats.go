@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/resp"
 )
 
 // The sections of INFO with counters.
@@ -17,7 +20,8 @@ func (w *infoWriter) stats() {
 		t = s.grandTotals() // CONFIG RESETSTAT is for INFO
 	}
 	calls, failed, hits, misses := s.stats.sums()
-	ops, in, out := s.admin.rates.rate(s.moment(w.now))
+	now := s.moment(w.now)
+	ops, in, out := s.admin.rates.rate(now)
 	channels, patterns := s.hub.counts()
 	w.Both("total_connections_received", t.front.Accepted, "rldb_connections_total", "Connections that were opened.")
 	w.Field("total_commands_processed", calls)
@@ -33,10 +37,14 @@ func (w *infoWriter) stats() {
 		"rldb_connections_rejected_total", "Connections that were refused.")
 	w.lines("sync_full:0 sync_partial_ok:0 sync_partial_err:0")
 	w.Both("expired_keys", t.expired, "rldb_expired_keys_total", "Keys removed since they had expired.")
-	w.lines("expired_stale_perc:0.00 expired_time_cap_reached_count:0")
+	w.lines("expired_stale_perc:0.00")
+	w.Field("expired_time_cap_reached_count", t.sweepsCut)
+	w.Field("expire_cycle_cpu_milliseconds", t.sweepTime.Milliseconds())
 	w.Both("evicted_keys", t.evicted, "rldb_evicted_keys_total", "Keys that this node removed because of maxmemory.")
 	w.Field("evicted_clients", t.front.Evicted)
-	w.lines("total_eviction_exceeded_time:0 current_eviction_exceeded_time:0")
+	exceeded, _ := s.evictor.above.durations(w.now)
+	w.Field("total_eviction_exceeded_time", t.exceeded.Milliseconds())
+	w.Field("current_eviction_exceeded_time", exceeded.Milliseconds())
 	w.Both("keyspace_hits", hits, "rldb_keyspace_hits_total", "Keys that were read and there.")
 	w.Both("keyspace_misses", misses, "rldb_keyspace_misses_total", "Keys that were read and not there.")
 	w.Both("pubsub_channels", channels, "rldb_pubsub_channels", "Channels that have subscribers.")
@@ -44,14 +52,50 @@ func (w *infoWriter) stats() {
 	w.Field("pubsubshard_channels", s.hub.count(shardTopic))
 	w.lines("latest_fork_usec:0 total_forks:0 migrate_cached_sockets:0 " +
 		"slave_expires_tracked_keys:0 active_defrag_hits:0 active_defrag_misses:0 active_defrag_key_hits:0 " +
-		"active_defrag_key_misses:0")
+		"active_defrag_key_misses:0 total_active_defrag_time:0 current_active_defrag_time:0")
 	_, keys, items, prefixes := s.tracking.counts()
 	w.Both("tracking_total_keys", keys, "rldb_tracked_keys", "Keys that clients may have cached.")
 	w.Field("tracking_total_items", items)
 	w.Field("tracking_total_prefixes", prefixes)
 	w.lines("unexpected_error_replies:0")
 	w.Field("total_error_replies", failed)
-	w.lines("dump_payload_sanitizations:0 io_threaded_reads_processed:0 io_threaded_writes_processed:0")
+	w.lines("dump_payload_sanitizations:0")
+	w.loops(t.front, now)
+	w.denials()
+}
+
+// loops writes what the connection loops have done.
+func (w *infoWriter) loops(c resp.Counters, now moment) {
+	perSecond, each := w.srv.admin.rates.loops(now)
+	w.Field("total_reads_processed", c.Reads)
+	w.Field("total_writes_processed", c.Writes)
+	w.lines("io_threaded_reads_processed:0 io_threaded_writes_processed:0 reply_buffer_shrinks:0 reply_buffer_expands:0")
+	w.Field("eventloop_cycles", c.Rounds)
+	w.Field("eventloop_duration_sum", c.Busy.Microseconds())
+	w.Field("eventloop_duration_cmd_sum", w.srv.stats.time().Microseconds())
+	w.Field("instantaneous_eventloop_cycles_per_sec", int64(perSecond+0.5))
+	w.Field("instantaneous_eventloop_duration_usec", each.Microseconds())
+}
+
+// denials writes how often the rules of users have refused something.
+func (w *infoWriter) denials() {
+	st := &w.srv.stats
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	w.Field("acl_access_denied_auth", st.denied[acl.DeniedLogin])
+	w.Field("acl_access_denied_cmd", st.denied[acl.DeniedCommand])
+	w.Field("acl_access_denied_key", st.denied[acl.DeniedKey])
+	w.Field("acl_access_denied_channel", st.denied[acl.DeniedChannel])
+}
+
+// time returns the time of all executed commands.
+func (s *stats) time() (sum time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range s.rows {
+		sum += s.rows[i].time
+	}
+	return sum
 }
 
 // sums returns the totals: executed commands, error replies, and keys that were found and not

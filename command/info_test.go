@@ -3,6 +3,7 @@ package command
 import (
 	"os"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -225,5 +226,32 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("the steps are %q", steps)
 		}
 		last = calls
+	}
+}
+
+// TestInfoTraffic checks the counters of denials, of reads and writes, and of the connection loops.
+func TestInfoTraffic(t *testing.T) {
+	n := startAdminNode(t)
+	c, user := n.dial(2), n.dial(2)
+	c.do("acl", "setuser", "u", "on", ">p", "+get", "+publish", "~own", "resetchannels")
+	user.do("auth", "u", "p")
+	c.do("config", "resetstat")
+	for times, command := range []string{"auth u wrong", "dbsize", "get other", "publish c m"} {
+		for range times + 1 {
+			user.do(adminWords(command)...)
+		}
+	}
+	_, f := infoOf(t, c.text("info"))
+	want := map[string]string{
+		"acl_access_denied_auth": "1", "acl_access_denied_cmd": "2", "acl_access_denied_key": "3",
+		"acl_access_denied_channel": "4", "total_reads_processed": "11", "total_writes_processed": "11",
+	}
+	if runtime.GOOS == "linux" {
+		want["eventloop_cycles"], want["eventloop_duration_sum"] = `[1-9]\d`, `[1-9]\d*`
+	}
+	for name, want := range want {
+		if !regexp.MustCompile("^" + want + "$").MatchString(f[name]) {
+			t.Errorf("%s is %q, want %s", name, f[name], want)
+		}
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"strconv"
 )
 
+// multiplexing is what waits for the sockets of clients.
+const multiplexing = "epoll"
+
 // residentBytes returns the resident memory of the process, or 0 if it is unknown.
 func residentBytes() int64 {
 	text, err := os.ReadFile("/proc/self/statm")

@@ -4,6 +4,9 @@ package command
 
 import "runtime/metrics"
 
+// multiplexing is what waits for the sockets of clients.
+const multiplexing = "go-netpoll"
+
 // residentBytes returns the memory that the Go runtime has obtained from the system and not
 // returned. On these systems it is the best estimate of the resident memory.
 func residentBytes() int64 {

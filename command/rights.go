@@ -119,6 +119,7 @@ func (c *call) logContext() string {
 }
 
 func (c *call) logDenial(d acl.Denial) {
+	c.srv.stats.deny(d.Reason)
 	line := c.srv.describeClient(nil, c.cl)
 	d.Client, d.At = string(line[:len(line)-1]), time.Now()
 	c.srv.users.log.Add(d, c.srv.Settings().DenialsKept)

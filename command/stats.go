@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/acl"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -30,6 +31,7 @@ type stats struct {
 	failed int64
 	hits   int64
 	misses int64
+	denied [acl.DeniedLogin + 1]int64 // by reason
 }
 
 // rowStats are the statistics of one command.
@@ -96,6 +98,13 @@ func (s *stats) failedLater(r *row, code string) {
 	s.rows[r.index].failed++
 }
 
+// deny counts a command or a login that the rules of users have refused.
+func (s *stats) deny(why acl.Reason) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.denied[why]++
+}
+
 // commands returns the number of executed commands.
 func (s *stats) commands() int64 {
 	s.mu.Lock()
@@ -109,6 +118,7 @@ func (s *stats) reset() {
 	defer s.mu.Unlock()
 	clear(s.rows)
 	clear(s.errors)
+	clear(s.denied[:])
 	s.calls, s.failed, s.hits, s.misses = 0, 0, 0, 0
 }
 
