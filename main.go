@@ -20,6 +20,9 @@ import (
 // version is rldb's own version.
 const version = "0.1.0"
 
+// readyLine is redis-server's line, with its asterisk, because test containers wait for it.
+const readyLine = "* Ready to accept connections tcp"
+
 func main() { os.Exit(run(arguments(os.Args), os.Stdout, os.Stderr)) }
 
 // run is the program. It returns 0 after a normal end, 1 after a failure, and 2 if the
@@ -98,6 +101,7 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 	defer writePID(cfg, log)()
 	notify(cfg, log, "READY=1")
 	fmt.Fprintf(stdout, "rldb %s is ready: %s, engine %s, pid %d\n", version, n.addresses(), cfg.Engine, os.Getpid())
+	log.Info(readyLine)
 	sig := <-stop
 	log.Info("stopping", "signal", sig.String())
 	notify(cfg, log, "STOPPING=1")

@@ -26,6 +26,12 @@ func TestPortZero(t *testing.T) {
 	if n := strings.Count(p.log.String(), "ready"); n != 1 {
 		t.Errorf("%d lines say that the node is ready, want 1:\n%s", n, p.log)
 	}
+	eventually(t, startTimeout, "the log has the line that test containers wait for", func() error {
+		if !strings.Contains(p.log.String(), "* Ready to accept connections tcp") {
+			return errors.New(p.log.String())
+		}
+		return nil
+	})
 }
 
 // TestStopUnderLoad: a node exits with code 0 after SIGTERM, also while clients send commands.
