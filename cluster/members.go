@@ -58,17 +58,19 @@ func (n *Node) Up(id peer.ID) {
 	}
 	n.agreement.Reached(ring.ID(id))
 	n.sendAllUsers(ring.ID(id))
+	n.sendSettings(ring.ID(id), func() {})
 }
 
 // Members send each other requests of replication, and these messages, which begin with a byte
 // for their kind. The rest is a command.Follower as JSON, or the 8-byte digest of the sender's
 // view. The answer to a digest is the digest of the receiver's view.
 const (
-	messageFollows = 1
-	messageView    = 2
-	messageUsers   = 3 // see users.go
-	messageScores  = 4 // see scores.go
-	messageWake    = 5 // a database and the name of a key
+	messageFollows  = 1
+	messageView     = 2
+	messageUsers    = 3 // see users.go
+	messageScores   = 4 // see scores.go
+	messageWake     = 5 // a database and the name of a key
+	messageSettings = 6 // see settings.go
 )
 
 var errMessage = errors.New("malformed message")
@@ -97,6 +99,8 @@ func (n *Node) Handle(from peer.ID, born time.Duration, request []byte, answer f
 	case len(request) > 1 && request[0] == messageWake:
 		n.commands.Wake(request[1], request[2:])
 		answer(nil, nil)
+	case len(request) > 0 && request[0] == messageSettings:
+		answer(nil, n.commands.MergeSettings(request[1:]))
 	default:
 		answer(nil, errMessage)
 	}

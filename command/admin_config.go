@@ -44,8 +44,8 @@ func cmdConfigSet(c *call) {
 	for i := 2; i < len(c.args); i += 2 {
 		pairs = append(pairs, [2]string{string(c.args[i]), string(c.args[i+1])})
 	}
-	config := c.srv.config
-	c.runJob(true, func(w *resp.Writer, wait bool) error {
+	srv, config, shared := c.srv, c.srv.config, c.srv.sharedAmong(pairs)
+	c.runJob(shared == nil, func(w *resp.Writer, wait bool) error {
 		done, err := true, error(nil)
 		if wait {
 			err = config.Set(pairs)
@@ -57,6 +57,8 @@ func cmdConfigSet(c *call) {
 			return replica.ErrWait
 		case err != nil:
 			return errors.New(asC(err.Error()))
+		case shared != nil:
+			srv.share(shared)
 		}
 		w.OK()
 		return nil

@@ -161,11 +161,20 @@ func keyEventOf(k engine.Key, name string) keyEvent { return keyEvent{k.Space, s
 func (s *Server) publishEvent(e keyEvent) {
 	database := strconv.Itoa(int(e.database))
 	if s.publishes('K') {
-		s.hub.publish(channelTopic, []byte("__keyspace@"+database+"__:"+e.key), []byte(e.name), nil)
+		s.announce([]byte("__keyspace@"+database+"__:"+e.key), []byte(e.name))
 	}
 	if s.publishes('E') {
-		s.hub.publish(channelTopic, []byte("__keyevent@"+database+"__:"+e.name), []byte(e.key), nil)
+		s.announce([]byte("__keyevent@"+database+"__:"+e.name), []byte(e.key))
 	}
+}
+
+// announce publishes the message of an event. Without forward it stays on this node, because clients of a cluster
+// subscribe at each member.
+func (s *Server) announce(channel, message []byte) {
+	if s.actsAsOne() {
+		s.cluster.Publish(channel, message)
+	}
+	s.hub.publish(channelTopic, channel, message, nil)
 }
 
 // notice has the events of a transaction.

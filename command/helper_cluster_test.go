@@ -96,6 +96,8 @@ func (f *fakeCluster) Agreed() bool {
 
 func (*fakeCluster) ShareUsers([]byte) error { return nil }
 
+func (*fakeCluster) ShareSettings() {}
+
 func (*fakeCluster) Scores(eviction.Order, [][]byte) []uint64 { return nil }
 
 func (f *fakeCluster) Tell(x Follower) {

@@ -117,6 +117,7 @@ type Server struct {
 	followers followers
 	nudges    nudges
 	bounces   bounces
+	shared    sharedSettings
 
 	coordinator Copies  // nil if there is only the store
 	records     records // coordinator, or the records of the store
@@ -152,6 +153,7 @@ func New(o Options) *Server {
 	s := &Server{store: o.Store, config: o.Config, opt: o, log: o.Log, cluster: o.Cluster,
 		started: time.Now(), runID: randomID()}
 	s.changes.init()
+	s.shared.values = map[string]sharedValue{}
 	s.following = (*client).lastWrite
 	if o.Cluster != nil {
 		s.topology.Store(&Topology{me: -1, placeholder: true})

@@ -45,6 +45,9 @@ type Cluster interface {
 	// ShareUsers sends changes of users to the other members, which call Server.MergeUsers, and waits for those
 	// that it can reach. The others get them later. It returns an error if a member refuses them.
 	ShareUsers(changes []byte) error
+	// ShareSettings sends Server.SharedSettings to the other members, which call Server.MergeSettings, and waits for
+	// those that it can reach. The others get them later.
+	ShareSettings()
 	// Scores asks the other owners of keys for Server.Score, and waits for them. It returns the lowest score of each
 	// key, or the greatest number if there is none.
 	Scores(order eviction.Order, names [][]byte) []uint64
