@@ -12,7 +12,7 @@ import (
 // serverRows returns the commands that manage the server.
 func serverRows() []row {
 	return slices.Concat(commandRows(), configRows(), infoRows(), nodeRows(), replicationRows(),
-		slowlogRows(), latencyRows(), memoryRows(), moduleRows(), aclRows(), debugRows())
+		slowlogRows(), latencyRows(), memoryRows(), moduleRows(), aclRows(), debugRows(), sentinelRows())
 }
 
 // adminState is the state of these commands.

@@ -158,6 +158,26 @@ func (h *hub) publish(kind topicKind, channel, message []byte, from *resp.Sessio
 	return sent
 }
 
+// publishByTLS is publish for a message that names a port, and so differs for clients with TLS.
+func (h *hub) publishByTLS(channel []byte, message func(tls bool) []byte) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	send := func(who *audience, kind topicKind) {
+		for cl := range who.clients {
+			m := broadcast{kind: kind, pattern: who.pattern, channel: channel, message: message(cl.s.TLS())}
+			cl.s.Push(m.frame(int(cl.proto.Load())), nil)
+		}
+	}
+	if who := h.topics[channelTopic][string(channel)]; who != nil {
+		send(who, channelTopic)
+	}
+	for _, who := range h.topics[patternTopic] {
+		if matches(who.pattern, channel) {
+			send(who, patternTopic)
+		}
+	}
+}
+
 // names returns the topics with subscribers.
 func (h *hub) names(kind topicKind) []string {
 	h.mu.RLock()

@@ -238,6 +238,7 @@ func (s *Server) SetTopology(t *Topology) {
 	t.taken = t.takenSince(old)
 	s.topology.Store(t)
 	s.dropShardTopics(t)
+	s.announceMaster(t)
 	if old != nil && old.owned != nil && t.owned != nil && *old.owned != *t.owned { // this node does not learn of changes in slots that it has lost
 		s.InvalidateAll()
 	}

@@ -280,6 +280,9 @@ func clusterKeys(c *Config) []row {
 		{name: "forward", def: "no", live: true, kind: yesNo{&c.Forward},
 			doc: "send commands to the owners of their keys in place of -MOVED, and allow databases 1 to 15; " +
 				"for clients that know no cluster"},
+		{name: "sentinel-name", live: true,
+			kind: word[string]{&c.SentinelName, "up to 64 letters, digits, dots, dashes and underscores", isZone},
+			doc:  "master name for which the node answers clients of Redis Sentinel; a cluster also needs forward"},
 		{name: "cluster-nudge", def: "yes", live: true, kind: yesNo{&c.ClusterNudge},
 			doc: "after a change, answer one command of each client that may not know of it with -MOVED"},
 		{name: "slots-replicas", def: "no", live: true, kind: yesNo{&c.SlotsReplicas},
