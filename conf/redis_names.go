@@ -76,7 +76,7 @@ var rules = []rule{
 	{"min-replicas-to-write min-slaves-to-write", enoughCopies,
 		"rldb has no replicas to wait for: set it to 0, or run a cluster in which w is greater"},
 	{"loadmodule", is(), noModules},
-	{"sentinel", is(), "rldb cannot run as a sentinel: a cluster needs none"},
+	{"sentinel", is(), "rldb cannot run as a sentinel: a cluster needs none, and sentinel-name serves clients of Sentinel"},
 	{"import-mode", is("no"), "rldb always removes expired keys"},
 	{"syslog-enabled", is("no"), "rldb logs to standard error or to logfile"},
 	{"enable-debug-command", is("yes", "no"), "DEBUG is for all clients or for none: set it to yes or no"},
