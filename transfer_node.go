@@ -21,8 +21,8 @@ func withScratchNode(ctx context.Context, f func(*transfer.Server) error) error 
 	}
 	defer os.RemoveAll(dir)
 	socket := filepath.Join(dir, "socket")
-	cfg, err := conf.Load(conf.Sources{
-		Args: []string{"--engine", "memory", "--port", "0", "--unixsocket", socket, "--maxmemory", "0", "--maxclients", "100"},
+	cfg, err := conf.Load(conf.Sources{ // by Redis's conventions, port 0 is none
+		Args: []string{"redis-server", "--engine", "memory", "--port", "0", "--unixsocket", socket, "--maxmemory", "0", "--maxclients", "100"},
 		Dir:  dir, ReadFile: os.ReadFile, Memory: func() int64 { return conf.MachineMemory(os.ReadFile) },
 	})
 	if err != nil {
