@@ -234,6 +234,9 @@ func TestDeployments(t *testing.T) {
 	}
 	values{"maxmemory-policy": "volatile-lru"}.check(t, "redis-ha", load(t, d.sources("redis-server", "/etc/ha.conf", "--cluster")))
 
+	values{"engine": "memory", "requirepass": "pw"}.check(t, "Argo CD",
+		load(t, d.sources("--save", "", "--appendonly", "no", "--requirepass pw")))
+
 	values{"engine": "bitcask", "loglevel": "warning", "requirepass": "pw"}.check(t, "compose",
 		load(t, d.sources(strings.Fields("redis-server --requirepass pw --save 60 1 --loglevel warning")...)))
 }

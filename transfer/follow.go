@@ -175,7 +175,8 @@ func (f *follower) follow(ctx context.Context) error {
 			told = true
 			f.report.say("caught up. To switch over, stop the writes to Redis, press Control-C here, and connect the clients to rldb")
 		case f.report.due():
-			f.report.say("following: %d writes repeated, %d keys copied again, %d bytes behind", f.writes, f.recopied, behind)
+			f.report.say("following: %d writes, %d keys copied again; behind by %d bytes and %d keys",
+				f.writes, f.recopied, max(end-f.offset, 0), len(f.stale))
 		}
 	}
 	return nil
@@ -199,6 +200,6 @@ func (f *follower) finish() error {
 	if f.writes > before {
 		return ErrWritten
 	}
-	f.report.say("rldb has all writes of Redis: %d repeated, %d keys copied again", f.writes, f.recopied)
+	f.report.say("rldb has all writes of Redis: %d writes, %d keys copied again", f.writes, f.recopied)
 	return nil
 }
