@@ -201,7 +201,7 @@ func (b *bundle) read(s *Server, l *letter) {
 	}
 	if len(b.members) == 0 {
 		l.bad = true
-		b.add(s.table.byName["ping"], ping)
+		b.add(s.table.all["ping"], ping)
 	}
 }
 

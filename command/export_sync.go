@@ -76,6 +76,7 @@ func cmdSync(c *call) {
 		c.fail(fmt.Sprintf("ERR %d clients are getting an RDB file already", maxSyncs))
 		return
 	}
+	srv.stats.addSyncs(1)
 	t := &transfer{srv: srv, syncWishes: c.cl.wishes, out: c.s.Feed()}
 	for d := uint8(0); d < replica.Databases && !t.functions; d++ {
 		if t.slots[d] = replica.Database(d); c.view != nil && d == 0 {
@@ -171,7 +172,7 @@ func (t *transfer) writeKeys(w *rdb.Writer, database uint8, names []string) erro
 	all.Add(len(names))
 	for i, name := range names {
 		l := &letter{numbers: slices.Clone(t.requests[database].numbers), words: slices.Clone(t.requests[database].words)}
-		t.srv.putCommand(l, t.srv.table.byName["rldb.dump"], [][]byte{[]byte("RLDB.DUMP"), []byte(name)})
+		t.srv.putCommand(l, t.srv.table.all["rldb.dump"], [][]byte{[]byte("RLDB.DUMP"), []byte(name)})
 		t.srv.runAside(l.sealed(), func(result [][]byte, _ engine.Position, err error) {
 			l := openLetter(result)
 			l.places()

@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"math"
+	"strings"
 	"sync"
 	"time"
 
@@ -153,7 +154,12 @@ func (s *Server) rowOf(args [][]byte) *row {
 	if len(args) == 0 {
 		return nil
 	}
-	if r, known := s.table.lookup(args); r != nil && known && r.arityOK(len(args)) {
+	r, known := s.table.lookup(args)
+	if r == nil { // this node's clients may not use it, but those of the other node may
+		r = s.table.all[strings.ToLower(string(args[0]))]
+		known = r != nil && r.table == nil
+	}
+	if known && r.arityOK(len(args)) {
 		return r
 	}
 	return nil
@@ -165,7 +171,7 @@ func (x *served) readCommand(l *letter) (*row, [][]byte) {
 	r := srv.rowOf(args)
 	if r == nil {
 		l.bad = true
-		return srv.table.byName["ping"], ping
+		return srv.table.all["ping"], ping
 	}
 	switch all := &srv.admin.scripts; {
 	case len(text) == 0:
@@ -186,7 +192,7 @@ func (x *served) readCommand(l *letter) (*row, [][]byte) {
 // readExec reads what exec.Words has written.
 func (x *served) readExec(l *letter) {
 	e := &x.exec
-	e.call.inExec, e.call.exec, e.call.row = true, e, x.call.srv.table.byName["exec"]
+	e.call.inExec, e.call.exec, e.call.row = true, e, x.call.srv.table.all["exec"]
 	e.begun, e.further, e.watched = l.flag(), l.upTo(math.MaxInt32), map[watchedKey]uint64{}
 	for range l.upTo(len(l.words)) {
 		database, version := uint8(l.upTo(replica.Databases-1)), l.number()

@@ -40,3 +40,18 @@ func FuzzForwarded(f *testing.F) {
 		}
 	})
 }
+
+func TestRemovedCommand(t *testing.T) {
+	srv := &Server{}
+	srv.table, _ = newTable()
+	if !srv.RemoveCommand("FlushDB") || !srv.RemoveCommand("flushdb") || srv.RemoveCommand("nothing") {
+		t.Error("RemoveCommand must report whether rldb has the command")
+	}
+	args := [][]byte{[]byte("FLUSHDB")}
+	if r, _ := srv.table.lookup(args); r != nil {
+		t.Error("clients can still use FLUSHDB")
+	}
+	if srv.rowOf(args) == nil {
+		t.Error("other nodes cannot use FLUSHDB, which FLUSHALL needs")
+	}
+}

@@ -121,7 +121,7 @@ func (c *call) flushCopies() {
 	for d := uint8(1); all && d < replica.Databases; d++ {
 		if view == nil || forwards || view.advertised(replica.KeyIn(d, nil).Slot) {
 			l := c.request(forDatabase, d)
-			srv.putCommand(l, srv.table.byName["flushdb"], [][]byte{[]byte("FLUSHDB")})
+			srv.putCommand(l, srv.table.all["flushdb"], [][]byte{[]byte("FLUSHDB")})
 			others[d] = l.sealed()
 		}
 	}

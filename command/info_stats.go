@@ -35,7 +35,8 @@ func (w *infoWriter) stats() {
 	w.lines("instantaneous_input_repl_kbps:0.00 instantaneous_output_repl_kbps:0.00")
 	w.Both("rejected_connections", t.front.Rejected,
 		"rldb_connections_rejected_total", "Connections that were refused.")
-	w.lines("sync_full:0 sync_partial_ok:0 sync_partial_err:0")
+	w.Field("sync_full", s.stats.addSyncs(0))
+	w.lines("sync_partial_ok:0 sync_partial_err:0")
 	w.Both("expired_keys", t.expired, "rldb_expired_keys_total", "Keys removed since they had expired.")
 	w.lines("expired_stale_perc:0.00")
 	w.Field("expired_time_cap_reached_count", t.sweepsCut)

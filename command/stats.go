@@ -31,6 +31,7 @@ type stats struct {
 	failed int64
 	hits   int64
 	misses int64
+	syncs  int64
 	denied [acl.DeniedLogin + 1]int64 // by reason
 }
 
@@ -119,7 +120,15 @@ func (s *stats) reset() {
 	clear(s.rows)
 	clear(s.errors)
 	clear(s.denied[:])
-	s.calls, s.failed, s.hits, s.misses = 0, 0, 0, 0
+	s.calls, s.failed, s.hits, s.misses, s.syncs = 0, 0, 0, 0, 0
+}
+
+// addSyncs counts RDB files that clients have asked for, and returns the total.
+func (s *stats) addSyncs(n int64) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.syncs += n
+	return s.syncs
 }
 
 // named is the histogram of a command.

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -10,7 +11,8 @@ import (
 // table finds rows by name. It does not change once clients are served.
 type table struct {
 	byName map[string]*row
-	rows   []*row // sorted by name
+	rows   []*row          // sorted by name
+	all    map[string]*row // also the removed ones, which nodes still send each other
 }
 
 // maxName is the length of the longest name. Longer words are not commands.
@@ -48,6 +50,7 @@ var collectionGroups = []string{"hash", "list", "set", "sorted-set", "stream", "
 // inconsistent, because that is a programming error.
 func newTable() (t *table, n int) {
 	t = buildTable(allRows(), nil, &n)
+	t.all = maps.Clone(t.byName)
 	return t, n
 }
 
@@ -100,7 +103,7 @@ func (s *Server) RemoveCommand(name string) bool {
 	t, name := s.table, strings.ToLower(name)
 	delete(t.byName, name)
 	t.rows = slices.DeleteFunc(t.rows, func(r *row) bool { return r.name == name })
-	return slices.ContainsFunc(allRows(), func(r row) bool { return r.name == name })
+	return t.all[name] != nil
 }
 
 // lookup returns the row of a command or of its subcommand. r is nil if the command is unknown. sub

@@ -194,6 +194,9 @@ func TestFilesOfRedis(t *testing.T) {
 		if size, rest, _ := strings.Cut(strings.TrimLeft(string(text), "\n"), "\r\n"); !closed || size != fmt.Sprint("$", len(rest)) {
 			t.Errorf("SYNC sends %.20q and %d bytes", size, len(rest))
 		}
+		if f, err := to.do("INFO", "stats"); err != nil || !strings.Contains(string(f.raw), "sync_full:2\r") {
+			t.Errorf("INFO after two transfers: %s, %v", f.raw, err)
+		}
 	})
 
 	t.Run("payloads", func(t *testing.T) {
