@@ -49,38 +49,54 @@ func newLayout(v *View) *layout {
 		return l
 	}
 	known := map[string]bool{}
+	var run []uint16
 	for slot := range uint16(engine.Slots) {
-		l.add(slot, v.Owners(slot), known)
+		if run = append(run, slot); slot == engine.Slots-1 || !v.alike(slot, slot+1) {
+			l.add(run, known)
+			run = run[:0]
+		}
 	}
 	return l
 }
 
-// add adds a slot. known has the names of the groups that were added before.
-func (l *layout) add(slot uint16, owners []ring.ID, known map[string]bool) {
-	var next []ring.ID
-	if l.view.Next != nil {
-		next = l.view.Next(slot)
+// next returns the owners of a slot in the ring that a change leads to, or nil.
+func (v *View) next(slot uint16) []ring.ID {
+	if v.Next == nil {
+		return nil
 	}
+	return v.Next(slot)
+}
+
+// alike reports whether two slots have the same owners in both rings.
+func (v *View) alike(a, b uint16) bool {
+	return slices.Equal(v.Owners(a), v.Owners(b)) && slices.Equal(v.next(a), v.next(b))
+}
+
+// add adds slots that are alike. known has the names of the groups that were added before.
+func (l *layout) add(slots []uint16, known map[string]bool) {
+	owners, next := l.view.Owners(slots[0]), l.view.next(slots[0])
 	switch {
 	case slices.Contains(owners, l.view.Self):
 	case slices.Contains(next, l.view.Self):
-		l.incoming = append(l.incoming, slot)
+		l.incoming = append(l.incoming, slots...)
 		return
 	default:
-		l.foreign = append(l.foreign, slot)
+		l.foreign = append(l.foreign, slots...)
 		return
 	}
-	l.owns.Add(slot)
-	l.owned = append(l.owned, slot)
+	for _, slot := range slots {
+		l.owns.Add(slot)
+	}
+	l.owned = append(l.owned, slots...)
 	for _, id := range next {
 		if !slices.Contains(owners, id) {
-			l.next[id] = append(l.next[id], slot)
+			l.next[id] = append(l.next[id], slots...)
 		}
 	}
 	var group []ring.ID
 	for _, id := range owners {
 		if id != l.view.Self {
-			l.shared[id] = append(l.shared[id], slot)
+			l.shared[id] = append(l.shared[id], slots...)
 			group = append(group, id)
 		}
 	}
@@ -116,11 +132,8 @@ func nameOf(group []ring.ID) string {
 // homes returns the members that the records of a slot belong to: its owners in both rings.
 func (l *layout) homes(slot uint16) []ring.ID {
 	owners := l.view.Owners(slot)
-	if l.view.Next == nil {
-		return owners
-	}
 	all := slices.Clip(owners)
-	for _, id := range l.view.Next(slot) {
+	for _, id := range l.view.next(slot) {
 		if !slices.Contains(owners, id) {
 			all = append(all, id)
 		}
