@@ -35,6 +35,7 @@ sim-story: ## a change of the ring, as docs/membership.md explains it
 
 sim-long: ## 1,500 simulated runs of each kind; SEEDS and FIRST choose others
 	go test ./sim -count=1 -v -timeout 90m -run 'Test(Seeds|SeedsWithLogs|Contests)$$' -seeds $(or $(SEEDS),1500) -first $(or $(FIRST),0)
+	go test ./sim -count=1 -v -timeout 90m -run 'TestSchedules$$' -seeds $$(($(or $(SEEDS),1500) / 20 + 1)) -first $(or $(FIRST),0)
 
 FUZZTIME ?= 60s
 fuzz: ## every fuzz test in turn, FUZZTIME each

@@ -31,6 +31,7 @@ type Bugs struct {
 	TailCounts  bool // a node counts as complete after a power loss
 
 	Logs exact.Faults
+	LogBugs
 }
 
 // reapedAfter is the age from which ReapByAge and ShortenEach take effect. badEvery is how often
@@ -46,6 +47,10 @@ func (b *Bugs) engine(p *process) {
 		return p.time.milli()-r.Vector.Max().Milli() >= reapedAfter.Milliseconds()
 	}
 	switch {
+	case b.TornWrite:
+		p.engine.spoil = p.tear
+	case b.StringWins, b.DropBeside:
+		p.every(20*time.Millisecond, func() { b.beside(p.node.disk) })
 	case b.CapInMerge:
 		p.engine.spoil = func(t *engine.Txn) { spoil(t, keepGreatest) }
 	case b.DotlessDel:

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/rldb/rldb/replication/exact"
 )
 
 // planted are faults, and what the checks say of each.
@@ -33,60 +31,42 @@ var planted = []struct {
 	{"a cap in Merge", func(o *Options) { o.Bugs.CapInMerge = true }, []string{"is lost"}, 40},
 	{"W over one ring during a change", func(o *Options) { o.Sloppy, o.Changes, o.Bugs.OneRing = false, true, true }, []string{"missed", "went back", "is lost"}, 400},
 	{"expiry by the wall clock", func(o *Options) { o.Bugs.WallClock = true }, []string{"expired value", "time to live is off"}, 20},
-	{"a follower ignores its promise", inLogs(exact.Faults{NoPromise: true}), brokenLogs, 400},
-	{"a deposed leader runs its commands again", inLogs(exact.Faults{NoHistory: true}), brokenLogs, 400},
-	{"a leader reads without asking", inLogs(exact.Faults{NoConfirm: true}), brokenLogs, 400},
-	{"an owner without its log counts", inLogs(exact.Faults{LostCounts: true}), brokenLogs, 400},
-	{"the logs use one ring during a change", inLogs(exact.Faults{OneRing: true}), brokenLogs, 400},
-	{"a key enters the log with the leader's value", inLogs(exact.Faults{NoPlainCheck: true}), brokenLogs, 400},
-	{"a key enters the log in one write", inLogs(exact.Faults{NoClaim: true}), brokenLogs, 400},
-	{"a plain SET stays beside the log", inLogs(exact.Faults{NoSync: true}), brokenLogs, 400},
-}
-
-// brokenLogs are what the checks say of faults in the logs.
-var brokenLogs = []string{"not linearizable", "missed", "went back"}
-
-// inLogs plants faults in the logs of a cluster with strict quorums.
-func inLogs(f exact.Faults) func(*Options) {
-	return func(o *Options) {
-		if *o = OptionsOfAContest(o.Seed); f.LostCounts || f.OneRing {
-			*o = OptionsWithLogs(o.Seed)
-		}
-		o.Sloppy, o.Pace, o.Bugs.Logs = false, 400*time.Millisecond, f
-		if o.Wipes, o.Changes = f.LostCounts, f.OneRing; f.LostCounts {
-			o.Overlap, o.Nodes, o.N, o.R, o.W = true, 3, 3, 2, 2
-		}
-	}
 }
 
 // TestPlantedFaultsAreFound: within some seeds, each.
 func TestPlantedFaultsAreFound(t *testing.T) {
-	if shortRun < 100 && !*plantedToo {
-		t.Skip("too slow under the race detector: -planted has it run")
-	}
 	for _, p := range planted {
 		t.Run(p.name, func(t *testing.T) {
-			found := ""
-			each(*first, p.most, func(seed uint64) Options {
+			find(t, p.most, p.finds, func(seed uint64) Options {
 				o := OptionsOf(seed)
 				o.Wipes, o.Pace = true, 400*time.Millisecond
 				p.plant(&o)
 				return o
-			}, func(o *Options, r *Result) bool {
-				at := slices.IndexFunc(r.Faults, func(f string) bool {
-					return slices.ContainsFunc(p.finds, func(text string) bool { return strings.Contains(f, text) })
-				})
-				if at >= 0 {
-					found = r.Faults[at]
-					t.Logf("seed %d: %s", o.Seed, found)
-				} else if len(r.Faults) > 0 {
-					t.Logf("seed %d, by something else: %s", o.Seed, r.Faults[0])
-				}
-				return found == ""
 			})
-			if found == "" {
-				t.Errorf("%d seeds have not found it", p.most)
-			}
 		})
 	}
+}
+
+// find returns the first seed of which the checks say one of some things. The test ends if there is none among so many.
+func find(t *testing.T, most int, finds []string, of func(seed uint64) Options) (seed uint64) {
+	if shortRun < 100 && !*plantedToo {
+		t.Skip("too slow under the race detector: -planted has it run")
+	}
+	found := ""
+	each(*first, most, of, func(o *Options, r *Result) bool {
+		at := slices.IndexFunc(r.Faults, func(f string) bool {
+			return slices.ContainsFunc(finds, func(text string) bool { return strings.Contains(f, text) })
+		})
+		if at >= 0 {
+			found, seed = r.Faults[at], o.Seed
+			t.Logf("seed %d: %s", o.Seed, found)
+		} else if len(r.Faults) > 0 {
+			t.Logf("seed %d, by something else: %s", o.Seed, r.Faults[0])
+		}
+		return found == ""
+	})
+	if found == "" {
+		t.Fatalf("%d seeds have not found it", most)
+	}
+	return seed
 }

@@ -33,10 +33,18 @@ func (c *cluster) ownersOf(key string) (all []*node) {
 	return all
 }
 
+// keys returns the keys of the run, without the objects.
+func (c *cluster) keys() []string {
+	if c.o.Schedule != nil {
+		return c.pairs
+	}
+	return allKeys()
+}
+
 // difference describes a key whose owners have different records, or that another node has, or
 // returns "".
 func (c *cluster) difference() string {
-	for _, key := range allKeys() {
+	for _, key := range c.keys() {
 		owners := c.ownersOf(key)
 		for _, n := range c.nodes {
 			switch own := n.copyOf(key); {

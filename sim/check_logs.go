@@ -25,7 +25,7 @@ func (n *node) logOf(slot uint16) []stored {
 // logDifference is difference for the logs.
 func (c *cluster) logDifference() string {
 	same := func(a, b stored) bool { return a.key.Is(&b.key) && a.meta == b.meta && bytes.Equal(a.data, b.data) }
-	for _, key := range slices.Concat(allKeys(), allObjects()) {
+	for _, key := range slices.Concat(c.keys(), allObjects()) {
 		slot, owners := keyOf(key).Slot, c.ownersOf(key)
 		first := owners[0].logOf(slot)
 		for _, n := range c.nodes {
@@ -44,14 +44,18 @@ func (c *cluster) logDifference() string {
 // finalRead has an operation carried out by each owner of its key in turn.
 func (c *cluster) finalRead(v verb, key string) {
 	for _, n := range c.ownersOf(key) {
-		o := &operation{verb: v, keys: []string{key}, at: n.process}
-		o.start(c.history)
-		for end := c.w.now + 2*time.Second; o.end == under && c.w.now < end; {
-			c.w.run(c.w.now + time.Millisecond)
-		}
-		if o.end != ok {
+		o := &operation{verb: v, keys: []string{key}}
+		if c.await(o, n.process, 2*time.Second); o.end != ok {
 			c.w.fault("at last %v: %v", o, o.err)
 		}
+	}
+}
+
+// await starts an operation, and waits for its end for some time.
+func (c *cluster) await(o *operation, at *process, most time.Duration) {
+	o.startAt(at, c.history)
+	for end := c.w.now + most; o.end == under && c.w.now < end; {
+		c.w.run(c.w.now + time.Millisecond)
 	}
 }
 

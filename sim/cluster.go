@@ -30,8 +30,10 @@ type Options struct {
 	Long      bool          // the coordinator does not use its quick ways
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
+	Schedule  *Schedule     // if not nil, it takes the place of the clients and of the faults above
 	MostSpent int           // number of entries in a version vector that no value needs and that are kept
 	Bugs      Bugs          // planted faults
+	Repeat    string        // a command that repeats the run, for reports; may be empty
 	Trace     io.Writer     // gets the trace, if not nil
 }
 
@@ -86,7 +88,9 @@ type cluster struct {
 	harm    *harm
 	council *council
 
-	undecided int // see Result
+	pairs     []string      // the keys of a Schedule
+	healed    time.Duration // when the last fault had ended
+	undecided int           // see Result
 }
 
 // Result is the result of a run.
@@ -111,10 +115,13 @@ func Run(o Options) Result {
 	c := newCluster(&o, t)
 	c.w.tell("%v", &o)
 	c.begin()
-	c.work(c.w.now + o.Work)
-	c.harm = newHarm(c)
-	c.harm.begin(c.w.now + o.Work)
-	c.w.run(c.w.now + o.Work + patience + time.Second)
+	if c.harm = newHarm(c); o.Schedule != nil {
+		c.playRounds()
+	} else {
+		c.work(c.w.now + o.Work)
+		c.harm.begin(c.w.now + o.Work)
+		c.w.run(c.w.now + o.Work + patience + time.Second)
+	}
 	r := Result{Harm: c.harm.done}
 	for _, n := range c.nodes {
 		if n.process != nil {
@@ -122,9 +129,13 @@ func Run(o Options) Result {
 			r.Reaped, r.Shortened = r.Reaped+x.Reaped, r.Shortened+x.Shortened
 		}
 	}
-	c.harm.end()
-	switch {
+	if o.Schedule == nil {
+		c.harm.end()
+	}
+	switch c.healed = c.w.now; {
 	case !c.settle():
+	case o.Schedule != nil:
+		c.checkPairs()
 	case o.Logs:
 		c.checkLogs()
 		c.checkTidy()

@@ -91,6 +91,7 @@ func (x *council) decide(d change.Decision) {
 		}
 	}
 	x.publish(rings, second)
+	x.c.o.Bugs.decided(x.c, d.Number)
 	x.c.w.tell("RING %s", x.describe(d, rings))
 }
 

@@ -44,6 +44,11 @@ func (f *file) Save(b []byte) error {
 	return nil
 }
 
+// wiped returns the disk without its entries. The files are kept with the node's ID: a node that has lost both is a new member.
+func (d *disk) wiped() *disk {
+	return &disk{slots: map[uint16][]stored{}, marks: d.marks, logs: d.logs}
+}
+
 // copied returns a backup of the disk.
 func (d *disk) copied() *disk {
 	c := &disk{slots: map[uint16][]stored{}, keys: d.keys, bytes: d.bytes, whole: d.whole, marks: d.marks, logs: d.logs}

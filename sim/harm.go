@@ -188,9 +188,7 @@ func (h *harm) wipe(n *node, d time.Duration) {
 	h.note("wipe", "n%d is killed for %v, and its disk is wiped: %d keys", n.number, d, n.disk.keys)
 	h.whole = false
 	h.restart(n, d)
-	old := n.disk
-	n.disk = newDisk()
-	n.disk.marks, n.disk.logs = old.marks, old.logs // they are kept with the node's ID: a node that has lost both is a new member
+	n.disk = n.disk.wiped()
 }
 
 // restore kills a node and replaces its disk with an old copy.

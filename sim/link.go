@@ -206,6 +206,12 @@ func (l *link) failed(err error) {
 	l.p.replication.MemberDown(l.p.node.net.nodes[l.to].id)
 }
 
+// drop ends the connection, and marks the other node as down.
+func (l *link) drop() {
+	l.broken(errBroken)
+	l.failed(errBroken)
+}
+
 func (l *link) answered() { l.p.replication.MemberUp(l.p.node.net.nodes[l.to].id) }
 
 // receive handles a reply of the other node.
@@ -265,7 +271,6 @@ func (l *link) wasReset() {
 		l.broken(errBroken)
 		l.connect()
 	case l.connected:
-		l.broken(errBroken)
-		l.failed(errBroken)
+		l.drop()
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rldb/rldb/replication/exact"
@@ -15,6 +16,10 @@ type network struct {
 
 	// These settings affect all messages. A number n means one message in n.
 	drop, dup, late int
+	fail            int                 // the call ends with an error at once, as if its connection had broken
+	holds           func(*message) bool // if not nil, these calls wait in held
+	held            []message
+	lateBy          time.Duration // the longest delay of a late message; 0: latest
 	spread          time.Duration // the longest extra delay, by which messages overtake each other
 }
 
@@ -36,9 +41,14 @@ func newNetwork(w *world, n int) *network {
 
 // heal ends all faults of the network.
 func (n *network) heal() {
-	n.drop, n.dup, n.late, n.spread = 0, 0, 0, 0
+	n.drop, n.dup, n.late, n.fail, n.spread = 0, 0, 0, 0, 0
 	for i := range n.cut {
 		clear(n.cut[i])
+	}
+	held := n.held
+	n.holds, n.held = nil, nil
+	for _, m := range held {
+		n.send(m)
 	}
 }
 
@@ -83,7 +93,20 @@ func (n *network) send(m message) {
 		}
 		return
 	}
+	if m.kind == call && n.holds != nil && n.holds(&m) {
+		n.held = append(n.held, m)
+		return
+	}
 	d := n.delay(&m)
+	if m.kind == call && w.one(n.fail) {
+		w.tell("n%d>n%d %v %s #%d fails", m.from, m.to, m.kind, m.about, m.id)
+		w.after(n.delay(&m), func() {
+			n.arrive(message{kind: failure, from: m.to, to: m.from, conn: m.conn, id: m.id, data: []byte(errBroken.Error())})
+		})
+		if d += w.between(0, 4*d); w.one(2) {
+			return
+		}
+	}
 	if !quiet {
 		w.tell("n%d>n%d %v %s #%d %d bytes, takes %v", m.from, m.to, m.kind, m.about, m.id, len(m.data), d)
 	}
@@ -111,7 +134,7 @@ func (n *network) delay(m *message) time.Duration {
 		d += w.between(0, n.spread)
 	}
 	if w.one(n.late) {
-		d += w.between(0, latest)
+		d += w.between(0, cmp.Or(n.lateBy, latest))
 	}
 	if n.nodes[m.from].slow || n.nodes[m.to].slow {
 		d += w.between(slowness/4, slowness)

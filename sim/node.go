@@ -28,6 +28,7 @@ type node struct {
 	powered bool // the machine runs, so it resets connections to processes that have ended
 	boot    int  // number of power losses
 	slow    bool
+	lag     int           // it hears only one in so many news of the ring; 0: all
 	skew    time.Duration // of its wall clock
 	saved   *clock.Saved  // the time of its last process, as saved on the disk
 	actor   uint64        // for a planted fault: the name of all its processes in dots
@@ -85,6 +86,7 @@ func (n *node) start() {
 	p.keepsTime()
 	p.clock = record.NewClock(p.time.milli)
 	p.clock.SetKnown(p.time.ready())
+	n.o.Bugs.beforeStart(n.disk)
 	p.openStore(log)
 	p.links = newLinks(p, len(n.net.nodes))
 	p.replicate(log)
@@ -133,6 +135,9 @@ func (p *process) replicate(log *slog.Logger) {
 	if o.Logs {
 		// A newcomer has never been in another cluster here, so it cannot tell by that that it has lost nothing.
 		own.Logs = &replication.Logs{Keeper: &n.disk.logs, Serve: p.serve, Lost: n.disk.logs != nil && !p.intact()}
+	}
+	if o.Schedule != nil && o.Schedule.Pieces {
+		own.Faults.Logs.SmallParts = true
 	}
 	if bugs.NoMarks {
 		own.Marks = nil
@@ -276,7 +281,7 @@ func (p *process) NotSent(err error) bool { return err == errUnsent }
 // Start implements replication.Transport.
 func (p *process) Start(to ring.ID, since time.Duration, request []byte, done func([]byte, error)) {
 	if l := p.linkTo(to); l != nil {
-		l.start(since, request, done)
+		l.start(since, request, p.node.o.Bugs.answers(request, done))
 		return
 	}
 	done(nil, errUnsent)
@@ -303,7 +308,9 @@ func (p *process) receive(m message) {
 	}
 	switch m.kind {
 	case gossip:
-		p.learn(p.node.council.all[m.id])
+		if p.node.lag == 0 || p.node.w.one(p.node.lag) {
+			p.learn(p.node.council.all[m.id])
+		}
 	case hello:
 		reply(welcome, p.number, nil)
 	case ping:

@@ -102,6 +102,12 @@ func (o *operation) String() string {
 	return b.String()
 }
 
+// startAt begins the operation at a process.
+func (o *operation) startAt(p *process, h *history) {
+	o.at = p
+	o.start(h)
+}
+
 // start begins the operation.
 func (o *operation) start(h *history) {
 	p, w := o.at, o.at.node.w
@@ -157,9 +163,10 @@ func (o *operation) transact() {
 	for _, k := range o.keys {
 		t.Key(keyOf(k))
 	}
+	collections := isObject(o.keys[0]) || o.verb == grow
 	p.replication.Coordinator().Start(&coordinator.Call{
 		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch,
-		Collections: isObject(o.keys[0]), Looks: isObject(o.keys[0]), Anywhere: p.node.o.Logs && o.number%2 == 0,
+		Collections: collections, Looks: collections, Anywhere: p.node.o.Logs && o.number%2 == 0,
 	})
 }
 
@@ -172,8 +179,8 @@ func (o *operation) Decide(t *replica.Txn) {
 	if o.verb != set && o.verb != setex && o.end == under {
 		o.seen = make([][]string, len(o.keys))
 		for i := range o.keys {
-			if v, ok := t.Get(i); ok {
-				o.seen[i] = []string{string(v)}
+			if v, ok := shown(t, i); ok {
+				o.seen[i] = []string{v}
 			}
 		}
 	}
@@ -183,6 +190,8 @@ func (o *operation) Decide(t *replica.Txn) {
 		case set, setex, swap:
 			t.Set(i, []byte(o.values[i]), o.expire)
 			o.wrote = true
+		case grow:
+			o.wrote = o.grow(t)
 		case del:
 			if t.Exists(i) {
 				t.Delete(i)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -124,7 +125,8 @@ func report(t *testing.T, o *Options, r *Result) {
 	if o.Contest {
 		logs = " CONTEST=1"
 	}
-	t.Errorf("%v%s\nthe end of its trace:\n%s(make sim SEED=%d%s shows all of it)", o, text, r.Tail, o.Seed, logs)
+	t.Errorf("%v%s\nthe end of its trace:\n%s(%s shows all of it)", o, text, r.Tail,
+		cmp.Or(o.Repeat, fmt.Sprintf("make sim SEED=%d%s", o.Seed, logs)))
 }
 
 // TestSeed runs the seed that -seed names, and prints all that happens.
@@ -139,10 +141,15 @@ func TestSeed(t *testing.T) {
 	if *contest {
 		o = OptionsOfAContest(o.Seed)
 	}
-	o.Trace = os.Stdout
 	if *wipes {
 		o.Wipes, o.Pace = true, 400*time.Millisecond
 	}
+	runOne(t, o)
+}
+
+// runOne runs one cluster, and prints its trace.
+func runOne(t *testing.T, o Options) {
+	o.Trace = os.Stdout
 	if r := Run(o); len(r.Faults) > 0 {
 		report(t, &o, &r)
 	} else {

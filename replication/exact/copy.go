@@ -89,7 +89,7 @@ func (c *copying) note(space uint8, name []byte, size int) {
 
 // take removes the next entries to send, and returns their keys.
 func (c *copying) take() (keys []engine.Key) {
-	for size := 0; len(c.order) > 0 && len(keys) < partEntries; {
+	for size := 0; len(c.order) > 0 && len(keys) < c.partEntries(); {
 		id := c.order[0]
 		if size += c.dirty[id]; size > partBytes && len(keys) > 0 {
 			break
@@ -102,12 +102,20 @@ func (c *copying) take() (keys []engine.Key) {
 	return keys
 }
 
+// partEntries returns the number of entries that one request has at most.
+func (c *copying) partEntries() int {
+	if c.f.l.s.l.o.Faults.SmallParts {
+		return 1
+	}
+	return partEntries
+}
+
 // parts returns about how many requests the dirty entries need.
 func (c *copying) parts() int {
 	s := c.f.l.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return min(len(c.order), max(c.bytes/partBytes, len(c.order)/partEntries)+1)
+	return min(len(c.order), max(c.bytes/partBytes, len(c.order)/c.partEntries())+1)
 }
 
 // run is the task of a copy.

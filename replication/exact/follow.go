@@ -122,7 +122,7 @@ func (x *item) begin() {
 	if l.o.Faults.NoPromise && r.Kind != slotlog.Promise {
 		from.Promised = min(from.Promised, r.Term)
 	}
-	status := from.Judge(r, max(l.view.Load().Decision, l.saved.Load().decision))
+	status := from.Judge(r, l.decision())
 	switch {
 	case !l.ready.Load() || l.closed():
 		status = slotlog.Failed
@@ -150,6 +150,14 @@ func (x *item) begin() {
 		}
 		l.logged.Apply(s.n, r.Body, from, to, x)
 	}
+}
+
+// decision returns the decision on the ring below which this node promises nothing.
+func (l *Log) decision() uint64 {
+	if l.o.Faults.OldDecisions {
+		return 0
+	}
+	return max(l.view.Load().Decision, l.saved.Load().decision)
 }
 
 // Applied implements replica.Applier.
@@ -192,6 +200,7 @@ func (s *slot) accept(r *slotlog.Request) {
 	if from.Lost && !to.Lost {
 		s.l.lost[s.n].Store(false)
 	}
+	to.Incomplete = to.Incomplete && !s.l.o.Faults.HalfCounts
 	if s.state, s.state.Lost = to, false; r.Term != from.Promised {
 		s.copy = 0
 	}

@@ -67,6 +67,11 @@ type Faults struct {
 	NoPlainCheck bool // a key is moved to the log with the leader's own value
 	NoClaim      bool // a key is moved with the value of a quorum, in one write
 	NoSync       bool // a plain write of a logged key is answered without the leader
+	TrustMoving  bool // a leader settles the claims that an earlier one has left moving, without asking anybody
+	HalfCounts   bool // an owner with half a copy counts
+	OldDecisions bool // an owner promises terms of decisions that it has left behind
+
+	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in parts
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.

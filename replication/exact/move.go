@@ -123,7 +123,10 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 			changes = replica.AppendClaim(changes, keys[i], &claims[i], now)
 		}
 		covered, current, err := round > 0, false, error(nil)
-		if !log.o.Faults.NoClaim {
+		switch {
+		case log.o.Faults.TrustMoving && all[0].Claim.Moving:
+			covered, current = true, true
+		case !log.o.Faults.NoClaim:
 			covered, current, err = l.claim(t, changes)
 		}
 		if err != nil {

@@ -24,6 +24,9 @@ const (
 // Handles reports whether a message between members is one for Handle.
 func Handles(message []byte) bool { return len(message) > 0 && message[0] >= kindRequests }
 
+// HasRequests reports whether a message consists of slotlog.Requests.
+func HasRequests(message []byte) bool { return len(message) > 0 && message[0] == kindRequests }
+
 // Forwards reports whether a message has jobs, which must not arrive twice.
 func Forwards(message []byte) bool { return len(message) > 0 && message[0] == kindRun }
 

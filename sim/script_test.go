@@ -1,0 +1,125 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rldb/rldb/membership/change"
+	"github.com/rldb/rldb/replication/exact"
+	"github.com/rldb/rldb/replication/slotlog"
+)
+
+const scriptKey = "{p}a"
+
+// try has a client try a command on scriptKey. It goes on after 50 ms, whether or not that has ended.
+func (p *player) try(v verb, n *node) {
+	p.pairs, p.Only = []string{scriptKey, "{p}b"}, []verb{v}
+	o := p.command(p.pairs)
+	o.keys, o.values = p.pairs[:1], o.values[:min(len(o.values), 1)]
+	p.await(o, n.process, 50*time.Millisecond)
+	p.w.run(p.w.now + 10*time.Millisecond)
+}
+
+// between reports whether a message goes from one of two nodes to the other.
+func (m *message) between(a, b *node) bool {
+	return m.from == a.number && m.to == b.number || m.from == b.number && m.to == a.number
+}
+
+// deposeUnnoticed has a lead, and then c, without a noticing that.
+func deposeUnnoticed(p *player) {
+	a, c := p.nodes[0], p.nodes[2]
+	p.try(swap, a)
+	p.net.holds = func(m *message) bool { return m.between(a, c) }
+	p.try(swap, c)
+	p.try(get, a)
+}
+
+// restartAfterPromise restarts b when it has promised c a term. The previous leader writes before c's first write arrives.
+func restartAfterPromise(p *player) {
+	a, b, c := p.nodes[0], p.nodes[1], p.nodes[2]
+	p.try(swap, a)
+	p.net.holds = func(m *message) bool {
+		writes := exact.HasRequests(m.data) && m.data[2] != byte(slotlog.Promise)
+		return m.between(a, c) || m.from == b.number && exact.Handles(m.data) || m.from == c.number && writes
+	}
+	p.try(swap, c)
+	p.restart(b, "is killed", b.disk)
+	p.w.run(p.w.now + 150*time.Millisecond)
+	p.try(swap, a)
+}
+
+// setWithoutMajority cuts one owner off, together with the nodes that can stand in. It takes a SET, and the others take
+// commands before and after that.
+func setWithoutMajority(before, after []verb) func(*player) {
+	return func(p *player) {
+		owners := p.ownersOf(scriptKey)
+		for _, v := range before {
+			p.try(v, owners[1])
+		}
+		p.side[owners[1].number], p.side[owners[2].number] = true, true
+		p.split()
+		p.try(set, owners[0])
+		for _, v := range after {
+			p.try(v, owners[1])
+		}
+	}
+}
+
+// missAChange replaces a, which is cut off and does not know that. It then reaches c, while b and d count without them.
+func missAChange(p *player) {
+	a, c, d := p.nodes[0], p.nodes[2], p.harm.newcomer()
+	p.try(swap, a)
+	a.lag, a.wish, p.side[a.number] = math.MaxInt, change.Forget, true
+	p.harm.join(d, d.peer)
+	p.split()
+	for end := p.w.now + settleTime; p.w.now < end && (!p.council.inRing(d) || p.council.news().second != nil); {
+		p.w.run(p.w.now + time.Second)
+	}
+	p.w.run(p.w.now + time.Second)
+	p.side[c.number] = true
+	p.split()
+	p.w.run(p.w.now + 50*time.Millisecond)
+	const counter = "{o01}"
+	for _, n := range []*node{d, a} {
+		p.await(&operation{verb: add, keys: []string{counter}}, n.process, time.Second)
+	}
+	p.checkLinear(counter, p.history.byKey[counter], objectModel)
+	a.die()
+}
+
+// TestScripts plays the schedules that show why a rule is needed: without the fault, and with it.
+func TestScripts(t *testing.T) {
+	for _, x := range []struct {
+		fault string
+		kind  kindOfSchedule
+		play  func(*player)
+		bugs  Bugs
+	}{
+		{"a leader reads without asking", calm, deposeUnnoticed, Bugs{Logs: exact.Faults{NoConfirm: true}}},
+		{"a restart forgets promises", calm, restartAfterPromise, Bugs{LogBugs: LogBugs{NoPromises: true}}},
+		{"a string beside a collection replaces it", splits, setWithoutMajority(nil, []verb{grow}), Bugs{LogBugs: LogBugs{StringWins: true}}},
+		{"strings beside the log are dropped", splits, setWithoutMajority([]verb{swap}, nil), Bugs{LogBugs: LogBugs{DropBeside: true}}},
+		{"decisions are not compared", replacement, missAChange, Bugs{LogBugs: LogBugs{LateRing: true}}},
+		{"an owner promises by an old decision", replacement, missAChange, Bugs{Logs: exact.Faults{OldDecisions: true}}},
+	} {
+		t.Run(x.fault, func(t *testing.T) {
+			x.kind.script = x.play
+			o := x.kind.options(1, 3)
+			o.Repeat = fmt.Sprintf("go test ./sim -v -run '%s' -seed 1", t.Name())
+			if *oneSeed >= 0 {
+				o.Trace = os.Stdout
+			}
+			if r := Run(o); len(r.Faults) > 0 {
+				report(t, &o, &r)
+			}
+			o.Bugs = x.bugs
+			if found := strings.Join(Run(o).Faults, "\n"); !strings.Contains(found, "not linearizable") && !strings.Contains(found, "is lost") {
+				t.Errorf("the fault is not noticed: %q", found)
+			}
+		})
+	}
+}
