@@ -67,8 +67,29 @@ func (x *clients) begin(o *operation, then func()) bool {
 	} else {
 		o.then = then
 	}
-	o.at.do(func() { o.start(x.c.history) })
+	if more := x.following(o); more != nil {
+		o.at.do(func() { startPipeline(append(more, o), o.at, x.c.history) })
+	} else {
+		o.at.do(func() { o.start(x.c.history) })
+	}
 	return true
+}
+
+// following returns further operations for a pipeline with an operation, or nil.
+func (x *clients) following(o *operation) (more []*operation) {
+	if !x.c.o.Pipelines || o.keys[0][0] != 'r' || o.verb == del {
+		return nil
+	}
+	for _, n := range x.c.w.chance.Perm(keySorts[0].n)[:3] {
+		next := &operation{verb: o.verb, keys: []string{fmt.Sprint("r", n)}}
+		if o.values != nil {
+			next.values = []string{x.value()}
+		}
+		if next.keys[0] != o.keys[0] {
+			more = append(more, next)
+		}
+	}
+	return more
 }
 
 // draw returns a random operation.

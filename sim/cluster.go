@@ -27,6 +27,7 @@ type Options struct {
 	Copies    bool          // disks are replaced by old copies more often
 	Lull      bool          // there is a pause between faults
 	Changes   bool          // members join and leave
+	Pipelines bool          // clients send the commands on some keys together
 	Long      bool          // the coordinator does not use its quick ways
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
@@ -43,7 +44,7 @@ func OptionsOf(seed uint64) Options {
 	o := Options{
 		Seed: seed, Nodes: 3 + r.IntN(4), N: 3, R: 2, W: 2,
 		Sloppy: r.IntN(2) == 0, Fsync: fsync(r.IntN(2)), SlowDisks: r.IntN(2) == 0,
-		Changes: seed%2 == 1, Long: seed/2%2 == 1, MostSpent: 1 + int(seed/4%2), Overlap: r.IntN(3) == 0,
+		Pipelines: seed%5 < 3, Changes: seed%2 == 1, Long: seed/2%2 == 1, MostSpent: 1 + int(seed/4%2), Overlap: r.IntN(3) == 0,
 		Clients: 3 + r.IntN(4), Think: time.Duration(20+r.IntN(80)) * time.Millisecond,
 		Work: time.Duration(4+r.IntN(6)) * time.Second, Pace: time.Duration(200+r.IntN(1200)) * time.Millisecond,
 	}

@@ -108,15 +108,20 @@ func (o *operation) startAt(p *process, h *history) {
 	o.start(h)
 }
 
-// start begins the operation.
-func (o *operation) start(h *history) {
+// record notes that the operation has begun.
+func (o *operation) record(h *history) {
 	p, w := o.at, o.at.node.w
 	o.began, o.ended, o.end = w.now, forever, under
 	h.add(o)
 	p.ops = append(p.ops, o)
 	w.tell("client: %v", o)
 	w.after(patience, func() { o.over(errLate) })
-	key, by := replica.KeyOf([]byte(o.keys[0])), p.replication.Coordinator()
+}
+
+// start begins the operation.
+func (o *operation) start(h *history) {
+	o.record(h)
+	key, by := replica.KeyOf([]byte(o.keys[0])), o.at.replication.Coordinator()
 	switch o.verb {
 	case show:
 		by.Get(key, coordinator.Quorum{}, func(g coordinator.Got) {
@@ -148,7 +153,10 @@ func (o *operation) saw(r record.Versioned) {
 }
 
 // transact begins an operation that is a transaction.
-func (o *operation) transact() {
+func (o *operation) transact() { o.at.replication.Coordinator().Start(o.call()) }
+
+// call returns the call of an operation that is a transaction.
+func (o *operation) call() *coordinator.Call {
 	p := o.at
 	mode := engine.Write
 	if o.verb == get || o.verb == size {
@@ -164,10 +172,10 @@ func (o *operation) transact() {
 		t.Key(keyOf(k))
 	}
 	collections := isObject(o.keys[0]) || o.verb == grow
-	p.replication.Coordinator().Start(&coordinator.Call{
+	return &coordinator.Call{
 		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch,
 		Collections: collections, Looks: collections, Anywhere: p.node.o.Logs && o.number%2 == 0,
-	})
+	}
 }
 
 // Decide implements replica.Step.
@@ -176,10 +184,15 @@ func (o *operation) Decide(t *replica.Txn) {
 		o.decideObject(t)
 		return
 	}
+	o.decideFrom(t, 0)
+}
+
+// decideFrom decides on strings, whose keys are those of the transaction from first on.
+func (o *operation) decideFrom(t *replica.Txn, first int) {
 	if o.verb != set && o.verb != setex && o.end == under {
 		o.seen = make([][]string, len(o.keys))
 		for i := range o.keys {
-			if v, ok := shown(t, i); ok {
+			if v, ok := shown(t, first+i); ok {
 				o.seen[i] = []string{v}
 			}
 		}
@@ -188,13 +201,13 @@ func (o *operation) Decide(t *replica.Txn) {
 	for i := range o.keys {
 		switch o.verb {
 		case set, setex, swap:
-			t.Set(i, []byte(o.values[i]), o.expire)
+			t.Set(first+i, []byte(o.values[i]), o.expire)
 			o.wrote = true
 		case grow:
 			o.wrote = o.grow(t)
 		case del:
-			if t.Exists(i) {
-				t.Delete(i)
+			if t.Exists(first + i) {
+				t.Delete(first + i)
 				o.wrote = true
 			}
 		}

@@ -98,7 +98,7 @@ func (p *player) round(keys []string) {
 			clear(p.side)
 			p.split()
 		case k < 12 && len(p.history.ops) < from+roundCommands && n.process.time.ready():
-			p.command(keys).startAt(n.process, p.history)
+			p.send(n.process, keys)
 		default:
 			w.run(w.now + w.between(0, pace))
 		}
@@ -118,6 +118,20 @@ func (p *player) heal() {
 	p.net.heal()
 	p.split()
 	p.w.run(p.w.now + 5*time.Millisecond)
+}
+
+// send begins a random command. Some get the company of one on the other key.
+func (p *player) send(at *process, keys []string) {
+	o := p.command(keys)
+	if len(o.keys) > 1 || o.verb == del || o.verb == grow || !p.w.one(3) {
+		o.startAt(at, p.history)
+		return
+	}
+	other := &operation{verb: o.verb, keys: []string{keys[1-slices.Index(keys, o.keys[0])]}}
+	if o.values != nil {
+		other.values = []string{o.values[0] + "b"}
+	}
+	startPipeline([]*operation{o, other}, at, p.history)
 }
 
 // command returns a random operation.

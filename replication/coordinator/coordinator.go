@@ -87,6 +87,7 @@ type Coordinator struct {
 	locals      sync.Pool // *local
 	quickReads  sync.Pool // *quickRead
 	quickWrites sync.Pool // *quickWrite
+	series      sync.Pool // *series
 	counts      figures[atomic.Int64]
 	running     sync.WaitGroup // operations under way
 }
@@ -102,7 +103,7 @@ func New(o Options) *Coordinator {
 // Quorum is the number of copies that a command needs. 0 stands for the cluster's setting.
 type Quorum struct{ R, W int }
 
-// Call is one transaction of a command. All of its keys must be in one slot. The Call and its Txn must not change until
+// Call is one transaction of a command. Unless it has Parts, all of its keys must be in one slot. The Call and its Txn must not change until
 // the step's Done was called.
 type Call struct {
 	// Frees makes a deletion replace expired values, too, so that their bytes are free at once.
@@ -116,7 +117,10 @@ type Call struct {
 	// Overwrite says that the step does not depend on the old values, not even on whether there are any (SET without
 	// options, MSET).
 	Overwrite bool
-	Written   *Written // counts the copies of what is written; may be nil
+	// Parts is nil, unless the call stands for commands of one key each: plain reads, or overwrites, or a Series. These
+	// keys may be in any slots. The commands that need nothing unusual end with this call, which has no error of its own.
+	Parts   Parts
+	Written *Written // counts the copies of what is written; may be nil
 	// Found is the result of a read of one key. Known is the result of another read with the same quorum, which began
 	// when this one had arrived already. If this node still has that version, no other node is asked.
 	Found, Known Found
@@ -149,6 +153,10 @@ func (c *Coordinator) Start(x *Call) {
 	if t.Len() == 0 {
 		t.RunStep()
 		t.Finish(nil, 0, 0)
+		return
+	}
+	if x.Parts != nil {
+		c.startParts(x)
 		return
 	}
 	for i := 1; i < t.Len(); i++ {

@@ -7,7 +7,7 @@
 // Operations. A general operation (reading, overwrite, conditional) is carried out by one task, from top to bottom: it
 // waits for calls with package task, answers as soon as the outcome is known, and ends when all its calls have. Most
 // GETs and SETs need no task: quickRead and quickWrite run on the goroutine that starts them, and on those that bring
-// the replies.
+// the replies. They also take the GETs or SETs of a pipeline together (quick.go).
 //
 // Logs. Commands that look before they write, and all commands on keys that are in the log of their slot, are passed to
 // package exact (logged.go). conditional is for clusters that do not use the logs yet.

@@ -67,11 +67,16 @@ func (c *Coordinator) startLogged(x *Call) {
 		x.Txn.Finish(c.fromLog(exact.ErrNoMajority), 0, 0)
 		return
 	}
+	c.o.Log.Do(c.jobOf(x))
+}
+
+// jobOf returns the job of a call.
+func (c *Coordinator) jobOf(x *Call) *exact.Job {
 	if x.c = c; x.Txn.Writes() {
 		x.number = x.Written.enter()
 	}
 	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x)}
-	c.o.Log.Do(&x.job)
+	return &x.job
 }
 
 // loggedCall is a Call in the log.
@@ -83,8 +88,7 @@ func (y *loggedCall) Ended(err error) {
 	c, j, t := x.c, &x.job, x.Txn
 	if t.Writes() && x.Written != nil {
 		if slot := t.KeyAt(0).Slot; err == nil && j.Wrote {
-			need := len((*c.members.Load()).Owners(slot))/2 + 1
-			x.Written.wrote(acknowledged{number: x.number, pos: t.Pos(), others: j.Copies, need: need, log: c.o.Log, slot: slot})
+			x.Written.wrote(c.inLog(slot, x.number, t.Pos(), j.Copies))
 		}
 		x.Written.leave()
 	}
@@ -94,6 +98,12 @@ func (y *loggedCall) Ended(err error) {
 		return
 	}
 	j.Finish(c.fromLog(err))
+}
+
+// inLog returns what Written needs of a write to the log of a slot.
+func (c *Coordinator) inLog(slot uint16, number uint64, pos engine.Position, copies int) acknowledged {
+	need := len((*c.members.Load()).Owners(slot))/2 + 1
+	return acknowledged{number: number, pos: pos, others: copies, need: need, log: c.o.Log, slot: slot}
 }
 
 // lenient reports whether plain reads and writes of logged keys go on without a majority.

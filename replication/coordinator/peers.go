@@ -11,7 +11,7 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// WriteRequest asks a peer to store records of one slot.
+// WriteRequest asks a peer to store records.
 type WriteRequest struct {
 	Ring uint64 // the decision by which the replica was chosen: Members.Version
 	// Since is when the oldest of the records was read from its engine, or made, on the sender's clock of ages. Peers

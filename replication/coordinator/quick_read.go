@@ -9,47 +9,48 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// quickRead reads one key in the usual case: its owners are reachable and hold the same record. The command decides
-// over this node's record, in the engine's memory, and the outcome counts once as many other owners as the quorum needs
-// have reported the same hash. In any other case the general read starts from the beginning; the client has not been
-// told anything yet.
+// quickRead reads keys in the usual case: their owners are reachable and hold the same records. The command decides
+// over this node's records, in the engine's memory, and the outcome for a key counts once as many other owners as the
+// quorum needs have reported the same hash. In any other case the general read starts from the beginning; the client has
+// not been told anything yet.
 //
 // The general read would ask the same owners, and return the same: see quorum.Read.
 type quickRead struct {
 	route
-	x       *Call
-	keys    [1]engine.Key
-	records replica.Records
-	hash    uint64
-	nothing bool
-	logged  bool         // this node has the key in its log
-	unusual atomic.Bool  // the general read is needed
-	left    atomic.Int32 // replies to come, and this node's own part
-	reply   func(HashAnswer, error)
+	x        *Call
+	records  replica.Records
+	contacts contacts
+	replies  []func(HashAnswer, error) // for each contact; they are allocated once
+	asked    []engine.Key              // memory for a request
+	nothing  keySet                    // keys without a record
+	logged   keySet                    // keys that this node has in its log
+	unusual  atomic.Uint32             // the keySet that needs the general read
+	left     atomic.Int32              // replies to come, and this node's own part
+	hashes   [MaxParts]uint64
 }
 
 // startQuickRead returns false, and does nothing, if a quick read is not possible.
 func (c *Coordinator) startQuickRead(x *Call, r route) bool {
-	if c.o.General || x.beside || r.away || x.Txn.Len() != 1 || r.second != nil || r.newest() > r.ring {
-		return false
-	}
-	k := x.Txn.KeyAt(0)
-	if c.turns.queued(k) {
+	t := x.Txn
+	if c.o.General || x.beside || r.away || t.Len() != 1 && x.Parts == nil || r.second != nil || r.newest() > r.ring {
 		return false
 	}
 	q, _ := c.quickReads.Get().(*quickRead)
 	if q == nil {
 		q = new(quickRead)
-		q.reply = q.replied
 	}
-	q.route, q.x, q.keys[0] = r, x, k
-	q.unusual.Store(false)
-	q.logged = false
+	q.route, q.x, q.nothing, q.logged, q.contacts = r, x, 0, 0, q.contacts[:0]
 	q.left.Store(1)
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
-	q.records.Key(k)
-	q.records.TouchFor(x.Txn)
+	var queued keySet
+	for i := range t.Len() {
+		if q.records.Key(t.KeyAt(i)); c.turns.queued(t.KeyAt(i)) {
+			queued |= 1 << i
+		}
+	}
+	q.unusual.Store(uint32(queued))
+	q.records.TouchFor(t)
 	if c.store.TryRecords(&q.records) {
 		q.Done(&q.records)
 	} else {
@@ -58,73 +59,122 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	return true
 }
 
+// giveUp leaves some keys to the general read.
+func (q *quickRead) giveUp(keys keySet) {
+	if keys != 0 {
+		q.unusual.Or(uint32(keys))
+	}
+}
+
 // Decide implements replica.RecordStep.
 func (q *quickRead) Decide(r *replica.Records) {
-	w, err := r.Versioned(0)
-	if q.logged = r.Logged(0); err != nil || q.logged {
-		q.unusual.Store(true)
+	t := q.x.Txn
+	for i := range r.Len() {
+		w, err := r.Versioned(i)
+		if r.Logged(i) && !keySet(q.unusual.Load()).has(i) { // otherwise earlier writes must end first
+			q.logged |= 1 << i
+		}
+		if err != nil || r.Logged(i) {
+			q.giveUp(1 << i)
+			continue
+		}
+		if q.hashes[i] = r.Hash(i); w.IsZero() {
+			q.nothing |= 1 << i
+		}
+		t.Load(i, w, false)
+	}
+	if keySet(q.unusual.Load()) == allOf(t) {
 		return
 	}
-	q.hash, q.nothing = r.Hash(0), w.IsZero()
-	q.x.Txn.Load(0, w, false)
-	if q.x.Txn.RunStep(); q.x.Txn.NeedsLog() {
-		q.unusual.Store(true)
+	if t.RunStep(); t.NeedsLog() {
+		q.giveUp(allOf(t))
 	}
 }
 
 // Done implements replica.RecordStep. It asks the other owners.
 func (q *quickRead) Done(r *replica.Records) {
+	all := allOf(q.x.Txn)
 	// Whether this node is current is checked after its copy was read, because the process may have been paused before.
 	if r.Err() != nil || !q.c.status.Current() {
-		q.unusual.Store(true)
+		q.giveUp(all)
 	}
-	if need := q.need(); !q.unusual.Load() && need > 0 {
-		q.ask(need)
+	for i := range (all &^ keySet(q.unusual.Load())).each {
+		if !q.choose(i) {
+			q.giveUp(1 << i)
+		}
+	}
+	for n := len(q.replies); n < len(q.contacts); n++ {
+		q.replies = append(q.replies, func(a HashAnswer, err error) { q.replied(n, &a, err) })
+	}
+	for n := range q.contacts {
+		q.ask(n)
 	}
 	q.partDone()
 }
 
-// need returns how many other owners must hold the same record. If there is none, W owners need not hold it.
-func (q *quickRead) need() int {
-	if q.x.Known == (Found{Hash: q.hash, Enough: true}) {
+// need returns how many other owners must hold the same record of key i. If there is none, W owners need not hold it.
+func (q *quickRead) need(i int) int {
+	if q.x.Known == (Found{Hash: q.hashes[i], Enough: true}) {
 		return 0
 	}
-	if q.nothing {
+	if q.nothing.has(i) {
 		return q.R - 1
 	}
 	return max(q.R, q.W) - 1
 }
 
-// ask asks the owners that follow this node in the order of their IDs. For the keys of one pipeline these are mostly
-// the same, so that its replies arrive together and leave in one write.
-func (q *quickRead) ask(need int) {
-	var to [5]Node
-	peers := to[:0]
-	for _, n := range q.owners {
-		if n != q.self && q.c.o.Peers.State(n) == quorum.Up {
-			peers = append(peers, n)
+// choose chooses the owners to ask for key i, and reports whether there are enough. It takes those that follow this node
+// in the order of their IDs. For the keys of one pipeline these are mostly the same, so that its replies arrive together
+// and leave in one write.
+func (q *quickRead) choose(i int) bool {
+	var few [maxPeers]int
+	k, need := q.records.KeyAt(i), q.need(i)
+	others, ok := q.contacts.others(&q.route, &k, few[:0])
+	all := q.contacts
+	others = slices.DeleteFunc(others, func(n int) bool { return all[n].state != quorum.Up })
+	if !ok || len(others) < need {
+		return false
+	}
+	for range need {
+		first := 0
+		for at, n := range others {
+			if all[n].order < all[others[first]].order {
+				first = at
+			}
 		}
+		all[others[first]].keys |= 1 << i
+		others[first], others = others[0], others[1:]
 	}
-	if len(peers) < need {
-		q.unusual.Store(true)
-		return
-	}
-	next := 0
-	if len(peers) > need {
-		slices.SortFunc(peers, Node.Compare)
-		next, _ = slices.BinarySearchFunc(peers, q.self, Node.Compare)
-	}
-	q.left.Add(int32(need))
-	for i := range need {
-		q.c.o.Peers.Hash(peers[(next+i)%len(peers)], q.ring, q.keys[:], q.reply)
-	}
+	return true
 }
 
-// replied takes another owner's reply, on any goroutine.
-func (q *quickRead) replied(a HashAnswer, err error) {
-	if err != nil || !a.Current || a.Logged || len(a.Hashes) != 1 || a.Hashes[0] != q.hash {
-		q.unusual.Store(true)
+// ask asks contact n for the hashes of its keys, if it has any.
+func (q *quickRead) ask(n int) {
+	to := &q.contacts[n]
+	if to.keys == 0 {
+		return
 	}
+	q.asked = q.asked[:0]
+	for i := range to.keys.each {
+		q.asked = append(q.asked, q.records.KeyAt(i))
+	}
+	q.left.Add(1)
+	q.c.o.Peers.Hash(to.node, q.ring, q.asked, q.replies[n])
+	clear(q.asked)
+}
+
+// replied takes the reply of contact n, on any goroutine.
+func (q *quickRead) replied(n int, a *HashAnswer, err error) {
+	keys, hashes := q.contacts[n].keys, a.Hashes
+	if err == nil && a.Current && !a.Logged && len(hashes) == keys.len() {
+		for i := range keys.each {
+			if hashes[0] == q.hashes[i] {
+				keys &^= 1 << i
+			}
+			hashes = hashes[1:]
+		}
+	}
+	q.giveUp(keys)
 	q.partDone()
 }
 
@@ -134,17 +184,24 @@ func (q *quickRead) partDone() {
 		return
 	}
 	x, r, pos := q.x, q.route, q.records.Pos()
-	logged, unusual, found := q.logged, q.unusual.Load(), Found{Hash: q.hash, Enough: true}
+	logged, unusual, found := q.logged, keySet(q.unusual.Load()), Found{Hash: q.hashes[0], Enough: true}
 	q.records.Trim()
-	q.x, q.route, q.keys[0] = nil, route{}, engine.Key{}
+	q.x, q.route = nil, route{}
 	r.c.quickReads.Put(q)
-	switch {
-	case logged:
-		r.c.startLogged(x)
-	case unusual:
-		r.c.startGeneralRead(x, r)
-	default:
-		r.c.counts.Reads.Add(1)
+	usual := allOf(x.Txn) &^ unusual
+	ends := x.Parts != nil || usual != 0 // otherwise x is not this read's any more after the loop
+	for i := range unusual.each {
+		switch part := x.part(i); {
+		case logged.has(i):
+			r.c.startLogged(part)
+		case part != x:
+			r.c.Start(part)
+		default:
+			r.c.startGeneralRead(x, r)
+		}
+	}
+	if ends {
+		r.c.counts.Reads.Add(int64(usual.len()))
 		x.Found = found
 		x.Txn.Finish(nil, pos, 0)
 	}

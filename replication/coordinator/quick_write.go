@@ -1,7 +1,9 @@
 package coordinator
 
 import (
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -9,102 +11,119 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// quickWrite writes one key in the usual case: all owners are reachable, the value is small, and W owners hold nothing
-// greater. It makes its record, stores it here and sends it as an overwrite does. In any other case an overwrite takes
-// its place: in the same turn, if nothing is stored yet; otherwise when all owners have replied, with the same record,
-// as if it started over by a newer ring.
+// quickWrite writes keys in the usual case: all owners are reachable, the values are small, and W owners hold nothing
+// greater. It makes the records, stores them here and sends them as an overwrite does. In any other case an overwrite
+// takes its place for a key: in the same turn, if nothing is stored yet; otherwise when all owners have replied, with the
+// same record, as if it started over by a newer ring.
 type quickWrite struct {
 	route
 	x       *Call
+	parts   Parts // of x, which may be in use again before this write ends
 	written *Written
 	number  uint64 // of the write, for written
-	ticket  ticket
-	keys    [1]engine.Key
 	records replica.Records
 	pass    replica.Pass
-	made    bool // the record is made: the command needs nothing unusual
-	logged  bool // the key is in this node's log
-	request WriteRequest
-	entry   [1]Entry
-	others  [maxPeers]Node
-	n       int // of them
-	replies [maxPeers]func(WriteAnswer, error)
-	turn    func() // begin
+	since   time.Duration // see WriteRequest
+	turn    func()        // begin
+
+	keys   []quickKey
+	turns  keySet // whose turn it has
+	logged keySet // that must go to the log
+	made   keySet // whose records are made, because they need nothing unusual
+	spent  bool   // an overwrite has one of its tickets, so it cannot be used again
+
+	contacts contacts
+	replies  []func(WriteAnswer, error) // for each contact; they are allocated once
+	request  WriteRequest               // memory for one
 
 	mu struct {
 		sync.Mutex
-		left     int  // parts to come: the replies, and this node's own part
-		clean    int  // replicas that hold the record, and nothing greater
-		replied  int  // other owners that have replied
-		copies   int  // other owners that hold the record
-		sent     bool // to all others
+		left     int    // parts to come: the replies, and this node's own part
+		open     keySet // fewer than W replicas hold these records, and nothing greater
+		copies   int    // the number of other owners that hold each record, as written knows it
+		sent     bool   // to all others
 		answered bool
-		held     [maxPeers][]HeldAnswer // what the others held of the key; nil: they may not have the record
+		held     [][]HeldAnswer // what each contact held of its keys; nil: it may not have the records
 	}
+}
+
+// quickKey is a key of a quickWrite. mu guards its counts.
+type quickKey struct {
+	key    [1]engine.Key
+	record record.Versioned
+	ticket ticket
+	clean  int // replicas that hold the record, and nothing greater
+	copies int // other owners that hold the record
 }
 
 const (
-	maxPeers = 4       // other owners
-	maxQuick = 4 << 10 // bytes of the value, because it is sent together with others
+	maxPeers = 4 // other owners
+	// MaxQuick is the size up to which a value is sent together with others.
+	MaxQuick = 4 << 10
 )
-
-func newQuickWrite() *quickWrite {
-	q := new(quickWrite)
-	q.turn = q.begin
-	for i := range q.replies {
-		q.replies[i] = func(a WriteAnswer, err error) { q.reply(i, &a, err) }
-	}
-	return q
-}
 
 // startQuickWrite returns false, and does nothing, if a quick write is not possible.
 func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
-	n := len(r.owners)
-	if c.o.General || x.beside || r.away || x.Txn.Len() != 1 || r.second != nil || 2*r.W <= n || r.W > n || n > maxPeers+1 {
+	n, t := len(r.owners), x.Txn
+	if c.o.General || x.beside || t.Len() != 1 && x.Parts == nil || 2*r.W <= n || r.W > n || n > maxPeers+1 {
 		return false
 	}
 	q, _ := c.quickWrites.Get().(*quickWrite)
 	if q == nil {
-		q = newQuickWrite()
+		q = new(quickWrite)
+		q.turn = q.begin
 	}
-	q.n = 0
-	for _, n := range r.owners {
-		if n == r.self {
-			continue
+	q.route, q.contacts, q.turns = r, q.contacts[:0], 0
+	q.keys = slices.Grow(q.keys[:0], t.Len())[:t.Len()]
+	for i := range q.keys {
+		if q.keys[i].key[0] = t.KeyAt(i); q.address(i) && (x.Parts == nil || c.turns.try(&q.keys[i].ticket, q.keys[i].key[:])) {
+			q.turns |= 1 << i
 		}
-		if c.o.Peers.State(n) == quorum.Down {
-			c.quickWrites.Put(q)
-			return false
-		}
-		q.others[q.n] = n
-		q.n++
 	}
-	q.route, q.x, q.keys[0] = r, x, x.Txn.KeyAt(0)
-	q.written, q.number = x.Written, x.Written.enter()
-	c.counts.Writes.Add(1)
-	c.begin()
-	if !c.turns.take(&q.ticket, q.keys[:], q.turn) {
+	if q.turns == 0 {
+		q.recycle()
+		return false
+	}
+	q.x, q.parts, q.written, q.number = x, x.Parts, x.Written, x.Written.enter()
+	c.counts.Writes.Add(int64(q.turns.len()))
+	if c.begin(); x.Parts != nil {
+		q.begin()
+	} else if !c.turns.take(&q.keys[0].ticket, q.keys[0].key[:], q.turn) {
 		q.written.leave()
-		x.Txn.Finish(errWaiting, 0, 0)
+		t.Finish(errWaiting, 0, 0)
 		c.end()
 	}
 	return true
 }
 
-// begin stores the record here, in the key's turn.
+// address notes the other owners of key i, and reports whether all of them can be reached.
+func (q *quickWrite) address(i int) bool {
+	var few [maxPeers]int
+	others, ok := q.contacts.others(&q.route, &q.keys[i].key[0], few[:0])
+	for _, n := range others {
+		q.contacts[n].keys |= 1 << i
+		ok = ok && q.contacts[n].state != quorum.Down
+	}
+	return ok
+}
+
+// begin stores the records here, in the keys' turn.
 func (q *quickWrite) begin() {
-	if q.c.follows(q.keys[:]) {
-		q.divert()
-		return
-	}
-	pass, ok := q.c.store.RingGate().Enter(q.ring)
-	if !ok {
-		q.startOver()
-		return
-	}
-	q.pass, q.made, q.logged = pass, false, false
+	q.made, q.logged = 0, 0
 	q.records.Reset(q.c.store, replica.Write, q)
-	q.records.Key(q.keys[0])
+	for i := range q.keys {
+		if q.records.Key(q.keys[i].key[0]); q.c.follows(q.keys[i].key[:]) {
+			q.logged |= 1 << i
+		}
+	}
+	ok := q.turns&^q.logged != 0
+	if ok {
+		q.pass, ok = q.c.store.RingGate().Enter(q.ring)
+	}
+	if !ok {
+		q.send()
+		return
+	}
 	q.records.TouchFor(q.x.Txn)
 	q.records.Origin = q.x.Txn.Origin
 	if q.c.store.TryRecords(&q.records) {
@@ -116,74 +135,124 @@ func (q *quickWrite) begin() {
 
 // Decide implements replica.RecordStep.
 func (q *quickWrite) Decide(r *replica.Records) {
-	old, err := r.Versioned(0)
-	if q.logged = r.Logged(0); err != nil || q.logged {
+	t, plain := q.x.Txn, q.turns&^q.logged
+	for i := range plain.each {
+		old, err := r.Versioned(i)
+		if r.Logged(i) {
+			q.logged |= 1 << i
+		}
+		if err != nil || r.Logged(i) {
+			plain &^= 1 << i
+		} else {
+			t.Load(i, old, false)
+		}
+	}
+	if plain == 0 {
 		return
 	}
-	t := q.x.Txn
-	t.Load(0, old, false)
 	t.RunStep()
-	result, data, expireAt := t.Outcome(0)
-	if result != replica.Changed || len(data) > maxQuick {
-		return
+	now := q.c.o.Wall()
+	for i := range plain.each {
+		if result, data, expireAt := t.Outcome(i); result == replica.Changed && len(data) <= MaxQuick {
+			k := &q.keys[i]
+			old, _ := r.Versioned(i)
+			k.record.SetPut(old, q.c.store.Mint(k.key[0].Slot, old.Floor(nil), now), record.NewValue(data, expireAt))
+			r.Put(i, &k.record)
+			k.clean, k.copies, q.made = 1, 0, q.made|1<<i
+		}
 	}
-	e := &q.entry[0]
-	e.Key = q.keys[0]
-	e.Versioned.SetPut(old, q.c.dot(e.Key.Slot, old.Floor(nil)), record.NewValue(data, expireAt))
-	r.Put(0, &e.Versioned)
-	q.made = true
-	q.request = WriteRequest{Ring: q.ring, Since: q.c.o.Ages(), Records: q.entry[:]}
+	q.since = q.c.o.Ages()
 }
 
-// Done implements replica.RecordStep. It sends the record before the next write of the key gets its turn, so that this
-// one arrives first.
+// Done implements replica.RecordStep.
 func (q *quickWrite) Done(r *replica.Records) {
-	if q.pass.Leave(); q.logged {
-		q.divert()
-		return
+	if q.pass.Leave(); r.Err() != nil {
+		q.made = 0
 	}
-	if !q.made || r.Err() != nil {
-		q.startOver()
-		return
-	}
+	q.send()
+}
+
+// send sends the records before the next writes of the keys get their turn, so that these arrive first. It passes the
+// other keys on.
+func (q *quickWrite) send() {
 	m := &q.mu
-	m.left, m.clean, m.replied, m.copies, m.sent, m.answered = 1+q.n, 1, 0, 0, false, false
-	for i, n := range q.others[:q.n] {
-		q.c.o.Peers.Write(n, &q.request, q.replies[i])
+	m.left, m.open, m.copies, m.sent, m.answered = 1, q.made, 0, false, false
+	m.held = slices.Grow(m.held[:0], len(q.contacts))[:len(q.contacts)]
+	for n := range q.contacts {
+		if q.contacts[n].keys &= q.made; q.contacts[n].keys != 0 {
+			m.left++
+		}
+		if n == len(q.replies) {
+			q.replies = append(q.replies, func(a WriteAnswer, err error) { q.reply(n, &a, err) })
+		}
+	}
+	for n := range q.contacts {
+		q.sendTo(n)
+	}
+	for i := range (allOf(q.x.Txn) &^ q.made).each {
+		q.passOn(i)
+	}
+	if q.made == 0 && q.parts == nil {
+		q.free()
+		return
 	}
 	m.Lock()
-	m.sent = true
+	if m.sent = true; q.W == 1 {
+		m.open = 0
+	}
 	met := q.met()
 	m.Unlock()
 	if met {
 		q.answer()
 	}
-	q.c.turns.give(&q.ticket)
+	for i := range q.made.each {
+		q.c.turns.give(&q.keys[i].ticket)
+	}
 	q.partDone()
 }
 
-// reply takes another owner's reply, on any goroutine.
-func (q *quickWrite) reply(i int, a *WriteAnswer, err error) {
-	stored, clean := outcome(1, a, err) == quorum.OK, false
-	if stored {
-		q.c.observe(a.Held[0].Vector)
-		clean = q.clean(a.Held) && !a.Held[0].Logged
+// sendTo sends contact n its records, if it has any.
+func (q *quickWrite) sendTo(n int) {
+	to, r := &q.contacts[n], &q.request
+	if to.keys == 0 {
+		return
 	}
-	m := &q.mu
+	r.Ring, r.Since, r.Records = q.ring, q.since, r.Records[:0]
+	for i := range to.keys.each {
+		r.Records = append(r.Records, Entry{q.keys[i].key[0], q.keys[i].record})
+	}
+	q.c.o.Peers.Write(to.node, r, q.replies[n])
+	clear(r.Records)
+}
+
+// reply takes the reply of contact n, on any goroutine.
+func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
+	m, keys, held := &q.mu, q.contacts[n].keys, a.Held
+	if outcome(keys.len(), a, err) != quorum.OK {
+		keys, held = 0, nil
+	}
+	for i := range held {
+		q.c.observe(held[i].Vector)
+	}
 	m.Lock()
-	m.replied++
-	if stored {
+	m.held[n] = held
+	for i := range keys.each {
+		k := &q.keys[i]
+		if k.copies++; k.isClean(&held[0]) && !held[0].Logged {
+			k.clean++
+		}
+		if held = held[1:]; k.clean >= q.W {
+			m.open &^= 1 << i
+		}
+	}
+	gained := m.answered && q.copies() > m.copies
+	if gained {
 		m.copies++
-		m.held[i] = a.Held
 	}
-	if clean {
-		m.clean++
-	}
-	late := m.answered
 	met := q.met()
 	m.Unlock()
-	if late {
-		q.written.late(q.number, stored)
+	if gained {
+		q.written.late(q.number, true)
 	}
 	if met {
 		q.answer()
@@ -191,97 +260,133 @@ func (q *quickWrite) reply(i int, a *WriteAnswer, err error) {
 	q.partDone()
 }
 
-// clean reports whether a replica held nothing that takes precedence over the write.
-func (q *quickWrite) clean(held []HeldAnswer) bool {
-	return !quorum.Meets(q.entry[0].Versioned.Values[0].Dot, false, held[0].Unseen)
+// isClean reports whether a replica held nothing that takes precedence over the write.
+func (k *quickKey) isClean(held *HeldAnswer) bool {
+	return !quorum.Meets(k.record.Values[0].Dot, false, held.Unseen)
 }
 
-// met returns true once, when the client is to be answered. That is not before the record was sent to all others,
-// because the command uses the value's memory again after the answer. The caller must hold mu.
+// copies returns how many other owners hold each of the records. The caller must hold mu.
+func (q *quickWrite) copies() int {
+	least := len(q.owners) - 1
+	for i := range q.made.each {
+		least = min(least, q.keys[i].copies)
+	}
+	return least
+}
+
+// met returns true once, when the client is to be answered. That is not before the records were sent to all others,
+// because the command uses the values' memory again after the answer. The caller must hold mu.
 func (q *quickWrite) met() bool {
 	m := &q.mu
-	if m.answered || !m.sent || m.clean < q.W {
+	if m.answered || !m.sent || m.open != 0 {
 		return false
 	}
-	m.answered = true
-	q.written.wrote(acknowledged{
-		number: q.number, pos: q.records.Pos(), others: m.copies, pending: q.n - m.replied, need: q.W,
-	})
+	if m.answered, m.copies = true, q.copies(); q.made != 0 {
+		q.written.wrote(acknowledged{
+			number: q.number, pos: q.records.Pos(), others: m.copies, pending: len(q.owners) - 1 - m.copies, need: q.W,
+		})
+	}
 	return true
 }
 
 func (q *quickWrite) answer() {
 	q.written.leave()
-	q.x.Txn.Finish(nil, q.records.Pos(), 1)
+	q.x.Txn.Finish(nil, q.records.Pos(), q.made.len())
 }
 
 // partDone ends one part. After the last one q may be in use again.
 func (q *quickWrite) partDone() {
-	q.mu.Lock()
-	q.mu.left--
-	last := q.mu.left == 0
-	q.mu.Unlock()
+	m := &q.mu
+	m.Lock()
+	m.left--
+	last := m.left == 0
+	m.Unlock()
 	if !last {
 		return
 	}
-	if !q.mu.answered {
-		q.sendAgain()
+	for i := range m.open.each {
+		q.sendAgain(i)
 	}
-	q.free()
-}
-
-// divert gives the write to the log, in the turn that it has.
-func (q *quickWrite) divert() {
-	q.written.leave()
-	q.c.startLogged(q.x)
-	q.c.turns.give(&q.ticket)
+	if q.made &^= m.open; m.open != 0 && q.parts != nil {
+		m.open = 0
+		q.met()
+		q.answer()
+	}
+	for ; m.answered && m.copies < len(q.owners)-1; m.copies++ {
+		q.written.late(q.number, false)
+	}
 	q.free()
 }
 
 // free ends the operation. q may be in use again then.
 func (q *quickWrite) free() {
 	c := q.c
-	q.records.Trim()
-	q.x, q.written, q.route, q.keys[0], q.entry[0].Key = nil, nil, route{}, engine.Key{}, engine.Key{}
-	clear(q.entry[0].Versioned.Values)
-	clear(q.mu.held[:])
-	c.quickWrites.Put(q)
+	if q.records.Trim(); !q.spent {
+		q.recycle()
+	}
 	c.end()
 }
 
-// overwrite returns the overwrite that takes the place of this write.
-func (q *quickWrite) overwrite() *overwrite {
-	w := newOverwrite(q.route, ownKeys(q.x.Txn), q.x.decide)
+func (q *quickWrite) recycle() {
+	for i := range q.keys {
+		q.keys[i].key[0].Name = nil
+		clear(q.keys[i].record.Values)
+	}
+	clear(q.mu.held)
+	c := q.c
+	q.x, q.parts, q.written, q.route = nil, nil, nil, route{}
+	c.quickWrites.Put(q)
+}
+
+// passOn gives key i, of which nothing is stored, to the log or to an overwrite. That keeps the turn that this write has.
+func (q *quickWrite) passOn(i int) {
+	x, k := q.x.part(i), &q.keys[i]
+	switch {
+	case !q.turns.has(i):
+		q.c.Start(x)
+	case q.logged.has(i):
+		if q.parts == nil {
+			q.written.leave()
+		}
+		q.c.startLogged(x)
+		q.c.turns.give(&k.ticket)
+	default:
+		w := q.overwrite(x)
+		w.ticket, q.spent = &k.ticket, true
+		w.carryOut(x, w.run)
+	}
+}
+
+// overwrite returns the overwrite that takes the place of this write for a call of one key.
+func (q *quickWrite) overwrite(x *Call) *overwrite {
+	q.c.begin()
+	w := newOverwrite(q.at(x.Txn.KeyAt(0).Slot), ownKeys(x.Txn), x.decide)
 	w.diverts = true
-	w.copies.written, w.copies.number = q.written, q.number
+	if w.copies.written, w.copies.number = q.written, q.number; q.parts != nil {
+		w.copies.enter(q.written)
+	}
 	return w
 }
 
-// startOver continues with an overwrite, in the turn that this write has.
-func (q *quickWrite) startOver() {
-	w := q.overwrite()
-	w.ticket = &q.ticket // so q is not used again
-	w.carryOut(q.x, w.run)
-}
-
-// sendAgain continues with an overwrite that sends the stored record to all replicas once more. The dot stays the same,
-// so it is one write.
-func (q *quickWrite) sendAgain() {
-	q.c.begin()
-	w := q.overwrite()
-	r := cloned(&q.entry[0].Versioned)
+// sendAgain continues with an overwrite that sends the stored record of key i to all replicas once more. The dot stays
+// the same, so it is one write.
+func (q *quickWrite) sendAgain(i int) {
+	x, k := q.x.part(i), &q.keys[i]
+	w := q.overwrite(x)
+	r := cloned(&k.record)
 	w.records = []Entry{{w.keys[0], r}}
 	w.changes = []change{{value: r.Values[0], own: r.Values[0].Dot, dot: r.Values[0].Dot}}
-	w.since, w.pos, w.stored = q.request.Since, q.records.Pos(), true
+	w.since, w.pos, w.stored = q.since, q.records.Pos(), true
 	w.sightings = []sighting{{w.self, w.records, nil}}
-	for i, held := range q.mu.held[:q.n] {
-		if held == nil {
+	for n, to := range q.contacts {
+		if q.mu.held[n] == nil || !to.keys.has(i) {
 			continue
 		}
-		w.sightings = append(w.sightings, sighting{q.others[i], w.records, held})
-		if !q.clean(held) && !held[0].Known {
-			w.dirty = append(w.dirty, q.others[i])
+		held := q.mu.held[n][(to.keys & (1<<i - 1)).len():][:1]
+		w.sightings = append(w.sightings, sighting{to.node, w.records, held})
+		if !k.isClean(&held[0]) && !held[0].Known {
+			w.dirty = append(w.dirty, to.node)
 		}
 	}
-	w.carryOut(q.x, w.run)
+	w.carryOut(x, w.run)
 }

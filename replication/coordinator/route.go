@@ -48,10 +48,14 @@ func (c *Coordinator) routeOf(slot uint16, q Quorum, plain bool) (route, error) 
 func (r *route) renew() {
 	m := *r.c.members.Load()
 	r.members, r.self, r.ring, r.Quorum = m, m.Self(), m.Version(), r.asked
-	r.owners, r.second = m.Owners(r.slot), m.Second(r.slot)
-	if r.away = !slices.Contains(r.owners, r.self); r.covers {
+	if r.findOwners(); r.covers {
 		*r = r.covering()
 	}
+}
+
+func (r *route) findOwners() {
+	r.owners, r.second = r.members.Owners(r.slot), r.members.Second(r.slot)
+	r.away = !slices.Contains(r.owners, r.self)
 }
 
 // standsIn reports whether this node coordinates a command on a slot that it does not own. With sloppy quorums it does

@@ -81,6 +81,19 @@ func (s *turns) take(t *ticket, keys []engine.Key, run func()) bool {
 	return true
 }
 
+// try takes the turn of a key if nobody has it, and reports whether it has done so.
+func (s *turns) try(t *ticket, key []engine.Key) bool {
+	x := s.shard(key[0].Slot)
+	x.mu.Lock()
+	free := x.mu.keys[key[0].Hash].head == nil
+	if free {
+		t.keys = key
+		x.add(t)
+	}
+	x.mu.Unlock()
+	return free
+}
+
 // behind calls run when all calls that are queued for the keys now have had their turn.
 func (s *turns) behind(keys []engine.Key, run func()) bool {
 	t := new(ticket)

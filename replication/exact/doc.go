@@ -13,6 +13,8 @@
 //  5. It runs on this node's entries, and its changes go to the followers (lead.go, outbox.go, follow.go).
 //  6. It ends when a quorum has accepted its write. The next job does not wait for that.
 //
+// The commands of a pipeline skip the queue if their slots are idle, and then need less memory (try.go).
+//
 // A leader that is deposed asks its successor which of its writes have taken effect, and runs the other jobs again
 // (doubt.go). A follower that has missed writes gets what differs (copy.go). Surveys find such followers in slots that
 // nobody uses (survey.go).

@@ -67,11 +67,14 @@ func (s *slot) resolve(t task.Tasks, term slotlog.Term, jobs []*Job, own bool) {
 	} else {
 		ended.end(nil)
 	}
-	s.mu.Lock()
-	for _, j := range slices.Backward(jobs[done:]) {
-		if j.Wrote {
+	for i := done; i < len(jobs); i++ {
+		if jobs[i].Wrote {
 			s.l.counts.reruns.Add(1)
 		}
+		jobs[i] = jobs[i].replaced()
+	}
+	s.mu.Lock()
+	for _, j := range slices.Backward(jobs[done:]) {
 		j.Here, j.Wrote, j.moves, j.since = false, false, 0, s.l.ticks.Load()
 		if j.Batch != nil {
 			refused.prepend(j)

@@ -100,9 +100,15 @@ const (
 
 // Do starts a job. It does not wait.
 func (l *Log) Do(j *Job) {
+	s := l.slot(j.Txn.KeyAt(0).Slot)
+	j.take(s)
+	l.start(s.n, j)
+}
+
+// take makes a command's job one of a slot.
+func (j *Job) take(s *slot) {
 	t := j.Txn
-	j.binding, j.writes, j.own = t.Binding(j.Step), t.Writes(), t.Len()
-	l.start(t.KeyAt(0).Slot, j)
+	j.s, j.binding, j.writes, j.own = s, t.Binding(j.Step), t.Writes(), t.Len()
 }
 
 // start queues a job.

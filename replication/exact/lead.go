@@ -118,13 +118,8 @@ type jobStep Job
 
 // begin runs the job. The leadership cannot be replaced during the turn.
 func (x *jobStep) begin() {
-	j, l := (*Job)(x), x.s.lead
-	logged := j.s.l.logged
-	j.journal = l.journal(MaxWrite)
-	j.s.buffer = changeBuffers.Get().(*[]byte)
-	j.journal.Changes = (*j.s.buffer)[:0]
-	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
-	switch {
+	j, logged := (*Job)(x), x.s.l.logged
+	switch j.openJournal(); {
 	case j.Txn != nil:
 		logged.Bind(j.Txn, j.binding, &j.journal)
 		logged.Run(j.Txn, x)
@@ -138,6 +133,14 @@ func (x *jobStep) begin() {
 	default:
 		j.ran(0, nil)
 	}
+}
+
+// openJournal prepares the journal for a run. The job must have the turn.
+func (j *Job) openJournal() {
+	j.journal = j.s.lead.journal(MaxWrite)
+	j.s.buffer = changeBuffers.Get().(*[]byte)
+	j.journal.Changes = (*j.s.buffer)[:0]
+	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 }
 
 // Decide implements replica.Step.

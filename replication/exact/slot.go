@@ -164,7 +164,7 @@ func (s *slot) next() turn {
 	if v == nil || s.l.closed() {
 		return s.failAll(ErrNoMajority)
 	}
-	if s.usual(v, epoch) {
+	if s.own.head != nil && s.own.head.op == opCommand && s.usual(v, epoch) {
 		return s.runFirst(&s.own)
 	}
 	if s.ownFirst = !s.ownFirst; s.ownFirst {
@@ -179,11 +179,11 @@ func (s *slot) next() turn {
 	return s.nextOwn(v)
 }
 
-// usual reports whether nextOwn would run the first job here, because all is well. It looks at the other members only once
+// usual reports whether nextOwn would run a command here, because all is well. It looks at the other members only once
 // in each epoch.
 func (s *slot) usual(v *View, epoch uint64) bool {
 	l := s.lead
-	if l == nil || s.sent.head != nil || s.own.head.op != opCommand || l.full() || !s.via.IsZero() ||
+	if l == nil || l.ended || s.sent.head != nil || l.full() || !s.via.IsZero() ||
 		s.forwarding || s.preparing || s.whole || s.doubts > 0 || s.avoided != nil {
 		return false
 	}

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,7 +12,7 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// batches are the requests about single keys that are about to be sent to one node. All hashes go in
+// batches are the requests about few keys that are about to be sent to one node. All hashes go in
 // one message, and all writes in another, because most commands have one key, and a message costs
 // more than a key in one.
 type batches struct {
@@ -39,18 +40,25 @@ type batch[T any] struct {
 	since   time.Duration // when the oldest of its records was read
 	entries []byte
 	written [64]uint64 // filter of the hashes of keys that are written, because each may occur only once
-	done    []func(T, error)
+	keys    int
+	calls   []batched[T]
 
 	request func([]byte) (time.Duration, []byte) // the method message, allocated once
 	ended   func([]byte, error)                  // the method end, allocated once
 	uses    atomic.Int32                         // calls of request and ended that are still to come
 }
 
-// Bounds of a batch, and of the name and values of one of its entries. Larger records are sent alone.
+// batched is a request in a batch.
+type batched[T any] struct {
+	keys int
+	done func(T, error)
+}
+
+// Bounds of a batch, and of the names and values of one of its requests. Larger ones are sent alone.
 const (
 	batchKeys  = 512
 	batchBytes = 128 << 10
-	maxEntry   = 8 << 10
+	maxBatched = 32 << 10
 )
 
 func (c *Client) batchesTo(to ring.ID) *batches {
@@ -64,29 +72,46 @@ func (c *Client) batchesTo(to ring.ID) *batches {
 	return b.(*batches)
 }
 
-// add adds a request about the key with a hash. It was routed by a ring. entry appends its part of the message.
-func (s *batcher[T]) add(hash, ring uint64, since time.Duration, entry func([]byte) []byte, done func(T, error)) {
+// add adds a request about n keys, which was routed by a ring. entries appends its part of the message. written are the
+// records that it writes.
+func (s *batcher[T]) add(n int, written []coordinator.Entry, ring uint64, since time.Duration, entries func([]byte) []byte,
+	done func(T, error)) {
 	s.mu.Lock()
 	b, created := s.open, false
-	word, bit := hash>>6&63, uint64(1)<<(hash&63)
-	if b == nil || b.ring != ring || b.written[word]&bit != 0 {
+	if b == nil || b.ring != ring || b.keys+n > batchKeys || b.mayWrite(written) {
 		b, created = s.create(ring), true
 		s.open = b
 	}
-	if s.kind == KindWrite {
-		b.written[word] |= bit
+	for i := range written {
+		word, bit := b.filter(written[i].Key.Hash)
+		*word |= bit
 	}
 	if b.since == 0 || since != 0 && since < b.since {
 		b.since = since
 	}
-	b.entries, b.done = entry(b.entries), append(b.done, done)
-	if len(b.done) == batchKeys || len(b.entries) >= batchBytes {
+	b.entries, b.keys, b.calls = entries(b.entries), b.keys+n, append(b.calls, batched[T]{n, done})
+	if len(b.entries) >= batchBytes {
 		s.open = nil
 	}
 	s.mu.Unlock()
 	if created {
 		s.c.t.Gather(s.to, b.request, b.ended)
 	}
+}
+
+// filter returns the place of a key in written.
+func (b *batch[T]) filter(hash uint64) (word *uint64, bit uint64) {
+	return &b.written[hash>>6%uint64(len(b.written))], 1 << (hash & 63)
+}
+
+// mayWrite reports whether the batch may have the key of one of some records.
+func (b *batch[T]) mayWrite(records []coordinator.Entry) bool {
+	for i := range records {
+		if word, bit := b.filter(records[i].Key.Hash); *word&bit != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *batcher[T]) create(ring uint64) *batch[T] {
@@ -125,7 +150,7 @@ func (b *batch[T]) message(dst []byte) (time.Duration, []byte) {
 		dst = appendBool(dst, false) // not conditional
 	}
 	since := b.since
-	dst = append(appendCount(dst, len(b.done)), b.entries...)
+	dst = append(appendCount(dst, b.keys), b.entries...)
 	b.release()
 	return since, dst
 }
@@ -143,8 +168,8 @@ func (b *batch[T]) release() {
 	if b.uses.Add(-1) > 0 {
 		return
 	}
-	clear(b.done)
-	b.since, b.entries, b.written, b.done = 0, b.entries[:0], [64]uint64{}, b.done[:0]
+	clear(b.calls)
+	b.since, b.entries, b.written, b.keys, b.calls = 0, b.entries[:0], [64]uint64{}, 0, b.calls[:0]
 	b.of.spare.Put(b)
 }
 
@@ -152,32 +177,35 @@ func finishHashes(b *batch[coordinator.HashAnswer], answer []byte, err error) {
 	var a coordinator.HashAnswer
 	var marks []byte
 	if err == nil {
-		a, marks, err = readHashes(answer, len(b.done))
+		a, marks, err = readHashes(answer, b.keys)
 	}
-	for i, done := range b.done {
-		switch {
+	from := 0
+	for _, x := range b.calls {
+		to := from + x.keys
+		switch own := marks[min(from, len(marks)):min(to, len(marks))]; {
 		case err != nil:
-			done(coordinator.HashAnswer{}, err)
-		case marks != nil && marks[i] == markDamaged:
-			done(coordinator.HashAnswer{}, errDamaged)
+			x.done(coordinator.HashAnswer{}, err)
+		case slices.Contains(own, markDamaged):
+			x.done(coordinator.HashAnswer{}, errDamaged)
 		default:
-			logged := marks != nil && marks[i] == markLogged
-			done(coordinator.HashAnswer{Current: a.Current, Logged: logged, Hashes: a.Hashes[i : i+1 : i+1]}, nil)
+			x.done(coordinator.HashAnswer{Current: a.Current, Logged: slices.Contains(own, markLogged), Hashes: a.Hashes[from:to:to]}, nil)
 		}
+		from = to
 	}
 }
 
 func finishWrites(b *batch[coordinator.WriteAnswer], answer []byte, err error) {
 	var a coordinator.WriteAnswer
 	if err == nil {
-		a, err = readWriteAnswer(answer, len(b.done))
+		a, err = readWriteAnswer(answer, b.keys)
 	}
-	for i, done := range b.done {
+	for _, x := range b.calls {
 		if err != nil {
-			done(coordinator.WriteAnswer{}, err)
+			x.done(coordinator.WriteAnswer{}, err)
 			continue
 		}
-		done(coordinator.WriteAnswer{Refused: a.Refused, Weak: a.Weak, Held: a.Held[i : i+1 : i+1]}, nil)
+		x.done(coordinator.WriteAnswer{Refused: a.Refused, Weak: a.Weak, Held: a.Held[:x.keys:x.keys]}, nil)
+		a.Held = a.Held[x.keys:]
 	}
 }
 

@@ -95,7 +95,7 @@ func TestSeparateBatches(t *testing.T) {
 	n.one("a", &second, ends)
 	n.Hash(n.self, 0, keysOf("a"), func(_ coordinator.HashAnswer, err error) { ends <- err })
 	n.Hash(n.self, 1, keysOf("a"), func(_ coordinator.HashAnswer, err error) { ends <- err })
-	large := value(dot(1, 3<<16), string(make([]byte, maxEntry+1)))
+	large := value(dot(1, 3<<16), string(make([]byte, maxBatched+1)))
 	n.one("large", &large, ends)
 	if n.requests != 1 {
 		t.Errorf("%d messages, want that of the large one only", n.requests)
@@ -130,7 +130,7 @@ func TestBatchesKeepOrder(t *testing.T) {
 		c.Write(coordinator.Node{1}, r, func(coordinator.WriteAnswer, error) {})
 	}
 	write("a", "other")
-	write("b", "before"+string(make([]byte, maxEntry)))
+	write("b", "before"+string(make([]byte, maxBatched)))
 	write("b", "after")
 	for _, leave := range tr.waits {
 		leave()

@@ -134,8 +134,10 @@ func (c *Client) Write(to coordinator.Node, w *coordinator.WriteRequest, done fu
 	if err == nil && len(w.Records)+len(w.Checks) > MaxKeys {
 		err = notApplied(errTooMany)
 	}
+	size := 0
 	for i := range w.Records {
-		if w.Records[i].Versioned.IsZero() {
+		e := &w.Records[i]
+		if size += len(e.Key.Name) + valueBytes(&e.Versioned); e.Versioned.IsZero() {
 			err = notApplied(errNothing)
 		}
 	}
@@ -143,10 +145,14 @@ func (c *Client) Write(to coordinator.Node, w *coordinator.WriteRequest, done fu
 		done(coordinator.WriteAnswer{}, err)
 		return
 	}
-	writes, e := &c.batchesTo(to).writes, &w.Records[0]
-	if len(w.Records) == 1 && !w.Conditional && len(e.Key.Name)+valueBytes(&e.Versioned) <= maxEntry {
-		entry := func(b []byte) []byte { return appendRecord(appendBytes(b, e.Key.Name), &e.Versioned) }
-		writes.add(e.Key.Hash, w.Ring, w.Since, entry, done)
+	writes := &c.batchesTo(to).writes
+	if len(w.Records) <= coordinator.MaxParts && !w.Conditional && size <= maxBatched {
+		writes.add(len(w.Records), w.Records, w.Ring, w.Since, func(b []byte) []byte {
+			for i := range w.Records {
+				b = appendRecord(appendBytes(b, w.Records[i].Key.Name), &w.Records[i].Versioned)
+			}
+			return b
+		}, done)
 		return
 	}
 	writes.closeOpen()
@@ -160,9 +166,14 @@ func (c *Client) Hash(to coordinator.Node, ring uint64, keys []engine.Key, done 
 		done(coordinator.HashAnswer{}, err)
 		return
 	}
-	if len(keys) == 1 && len(keys[0].Name) <= maxEntry {
-		entry := func(b []byte) []byte { return appendBytes(b, keys[0].Name) }
-		c.batchesTo(to).hashes.add(keys[0].Hash, ring, 0, entry, done)
+	long := func(k engine.Key) bool { return len(k.Name) > maxBatched/len(keys) }
+	if len(keys) <= coordinator.MaxParts && !slices.ContainsFunc(keys, long) {
+		c.batchesTo(to).hashes.add(len(keys), nil, ring, 0, func(b []byte) []byte {
+			for i := range keys {
+				b = appendBytes(b, keys[i].Name)
+			}
+			return b
+		}, done)
 		return
 	}
 	x := c.hashes.call(c, len(keys), readHashAnswer, done)

@@ -120,9 +120,6 @@ func (w *work) enter() (ok bool) {
 
 // run runs transactions until the store must wait for one, or none is left.
 func (w *work) run() {
-	if len(w.keys) > 1 {
-		w.s.o.Store.Prefetch(w.keys, w.mode())
-	}
 	for {
 		if !w.s.o.Store.TryRecords(&w.recs) {
 			w.tried = false

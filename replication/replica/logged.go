@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/slotlog"
 )
 
@@ -138,16 +139,18 @@ func (l *Logged) Prefetch(keys []engine.Key) {
 
 // prefetchPlain is Prefetch for plain keys that may be logged.
 func (l *Logged) prefetchPlain(keys []engine.Key) {
-	n := 0
-	for _, k := range keys {
-		if k.Space == 0 && l.Used(k.Slot) {
-			k.Space = loggedSpace
-			keys[n] = k
-			n++
+	var few [prefetch.Items]engine.Key
+	for some := range slices.Chunk(keys, len(few)) {
+		logged := few[:0]
+		for _, k := range some {
+			if k.Space == 0 && l.Used(k.Slot) {
+				k.Space = loggedSpace
+				logged = append(logged, k)
+			}
 		}
-	}
-	if n > 0 {
-		l.Prefetch(keys[:n])
+		if len(logged) > 0 {
+			l.Prefetch(logged)
+		}
 	}
 }
 

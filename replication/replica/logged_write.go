@@ -75,6 +75,9 @@ func (l *Logged) Run(t *Txn, step Step) {
 	}
 }
 
+// Try runs a transaction after Bind, as Store.Try does.
+func (l *Logged) Try(t *Txn) bool { return l.store.Try(t) }
+
 // End calls the Done of the binding's step, after a run that counts.
 func (t *Txn) End(b Binding) {
 	t.journal, t.step = nil, b.step

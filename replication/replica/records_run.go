@@ -12,6 +12,9 @@ func (s *Store) TryRecords(r *Records) bool {
 	if r.endIfSealed() {
 		return true
 	}
+	if r.Len() > 1 {
+		r.prefetch()
+	}
 	for {
 		r.begin()
 		if !s.eng.Try(&r.eng) {
@@ -30,6 +33,20 @@ func (s *Store) TryRecords(r *Records) bool {
 				return true
 			}
 		}
+	}
+}
+
+// prefetch loads what the transaction needs besides its entries. The memory engine loads those by itself.
+func (r *Records) prefetch() {
+	s := r.store
+	if s.replicated && r.mode != Read {
+		s.prefetchCounters(r.eng.Keys)
+	}
+	if !s.volatile {
+		s.eng.Prefetch(r.eng.Keys, r.mode)
+	}
+	if s.logged != nil && !r.inside {
+		s.logged.prefetchPlain(r.eng.Keys)
 	}
 }
 

@@ -1,0 +1,60 @@
+package exact
+
+import "github.com/rldb/rldb/replication/replica"
+
+// Replacer is the Ender of a job that Try has run, and that has no transaction any more.
+type Replacer interface {
+	Ender
+	// Replace is called in place of Ended if the command has had no effect, and must run again. It returns a job like
+	// those for Do. It must not wait.
+	Replace() *Job
+}
+
+// Try runs a transaction at once, if this node leads its slot and nothing has to wait. Then j waits for the quorum, and
+// the transaction can be used again. If Try returns false, nothing has happened, except that the step may have decided.
+func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool {
+	s := l.slot(t.KeyAt(0).Slot)
+	if l.open.Load() >= maxOpen || !s.tryTurn() {
+		return false
+	}
+	*j = Job{}
+	j.End, j.s = end, s
+	j.openJournal()
+	l.logged.Bind(t, t.Binding(step), &j.journal)
+	if !l.logged.Try(t) || t.Err() != nil || j.journal.TooLarge || j.journal.Unlogged != nil {
+		s.buffer = nil
+		s.endTurn()
+		return false
+	}
+	s.open.Add(1)
+	l.open.Add(1)
+	j.ran(t.Pos(), nil)
+	return true
+}
+
+// tryTurn takes the turn for a command if no job waits, and all is well.
+func (s *slot) tryTurn() bool {
+	epoch, v := s.l.epoch.Load(), s.l.view.Load()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.busy || s.driving || len(s.turns) > 0 || s.own.head != nil || v == nil || !s.usual(v, epoch) || s.l.closed() {
+		return false
+	}
+	s.busy, s.failures = true, 0
+	return true
+}
+
+// replaced returns the job that runs again in place of j. Only those of Try are replaced.
+func (j *Job) replaced() *Job {
+	r, ok := j.End.(Replacer)
+	if !ok {
+		return j
+	}
+	s := j.s
+	next := r.Replace()
+	next.take(s)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.writing.add(next, 1)
+	return next
+}
