@@ -30,6 +30,7 @@ type hint struct {
 	// The other fields are only set if there is a key.
 	mode    engine.Mode // of its transaction
 	repeats bool        // the command before has the same key
+	loose   looseKind   // in a cluster
 	joins   bool        // it can run together with others: see joined
 }
 
@@ -62,6 +63,9 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		} else {
 			replica.SetKey(&h.key, database, name)
 		}
+		if w.srv.coordinator != nil {
+			a.sort(i)
+		}
 	}
 }
 
@@ -72,6 +76,11 @@ const prefetchKeys = 16
 // prefetch announces the keys of the next commands to the store.
 func (w *worker) prefetch() {
 	a := &w.ahead
+	loose := a.beginsLoose(a.next)
+	if loose && a.hints[a.next].loose != exactWrite { // the transaction of the bundle does that
+		a.ready = a.next + 1
+		return
+	}
 	a.reads, a.keys = a.reads[:0], a.keys[:0]
 	a.ready = min(a.next+prefetchKeys, len(a.hints))
 	for i := a.next; i < a.ready; i++ {
@@ -86,7 +95,10 @@ func (w *worker) prefetch() {
 	}
 	if len(a.reads)+len(a.keys) > 1 {
 		if copies := w.srv.coordinator; copies != nil {
-			if w.prefetchSpare(a.ready - a.next); a.hints[a.next].mode == replica.Write {
+			if !loose {
+				w.prefetchSpare(a.ready - a.next)
+			}
+			if a.hints[a.next].mode == replica.Write {
 				copies.Prefetch(a.reads)
 			}
 		}

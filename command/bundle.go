@@ -4,26 +4,32 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
 // bundle is what joined is on a node that stands alone: simple writes of a pipeline that follow one another, and whose
 // keys are in one slot. They are one transaction, and so one write of the slot's log. Each has its own reply, but if the
-// transaction fails, they all do.
+// transaction fails, they all do. A loose bundle differs: see bundle_loose.go.
 type bundle struct {
 	members []member
-	words   [][]byte // of all of them
-	keys    []int    // the index of each one's key in the transaction
-	shared  [][]byte // memory for expect
+	words   [][]byte  // of all of them
+	keys    []int     // the index of each one's key in the transaction
+	shared  [][]byte  // memory for expect
+	loose   looseKind // see bundle_loose.go
+	touch   bool      // the members of a loose one count as accesses
 }
 
 // member is a command of a bundle.
 type member struct {
-	row      *row
-	from, to int // its words
-	end      int // of its reply
-	failed   bool
+	row          *row
+	from, to     int    // its words
+	end          int    // of its reply
+	hash         uint64 // of its key
+	slot         uint16
+	failed       bool
+	hits, misses int32
 }
 
 // bundles reports whether a command may be a member.
@@ -38,13 +44,28 @@ func (w *worker) gather(c *call) {
 		return
 	}
 	first, second := &a.hints[a.next-1], &a.hints[a.next]
-	if second.key.Slot != c.key.Slot || !first.bundles() || !second.bundles() || !w.mayBundle(c) {
+	inOneSlot := second.key.Slot == c.key.Slot && first.bundles() && second.bundles() && w.srv.coordinator.Logs()
+	if !inOneSlot && (c.database != 0 || !a.beginsLoose(a.next-1)) || !w.mayBundle(c) {
 		return
 	}
 	if !c.cl.unrestricted() {
 		a.stopAtDenied(c.cl.user())
 	}
-	b.members, b.words = b.members[:0], b.words[:0]
+	if b.members, b.words, b.loose = b.members[:0], b.words[:0], notLoose; inOneSlot {
+		w.gatherInSlot(c)
+	} else {
+		w.gatherLoose(c)
+	}
+	if len(b.members) > 1 {
+		c.bundle, c.key.Name = b, nil
+	} else {
+		clear(b.words) // they would keep an input buffer alive
+	}
+}
+
+// gatherInSlot adds the call and the commands after it to the worker's bundle, as far as they can be members.
+func (w *worker) gatherInSlot(c *call) {
+	a, b := &w.ahead, &w.bundle
 	most, size := maxReplyBytes/c.cl.inflight.expectedReply(), 0
 	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
 		h, args := &a.hints[i], a.cmds[i]
@@ -52,30 +73,33 @@ func (w *worker) gather(c *call) {
 			len(b.words)+len(args) > mostWords || h.row.has(denyoom) && !c.row.has(denyoom) {
 			break
 		}
-		b.add(h.row, args)
-	}
-	if len(b.members) > 1 {
-		c.bundle, c.key.Name = b, nil
+		b.add(h.row, args, &h.key)
 	}
 }
 
 // mayBundle reports whether the client's commands may be a bundle.
 func (w *worker) mayBundle(c *call) bool {
-	return w.srv.coordinator.Logs() && !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
-		!w.srv.Settings().evicts()
+	return c.view != nil && !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
+		(c.row.has(readonly) || !w.srv.Settings().evicts())
 }
 
-func (b *bundle) add(r *row, args [][]byte) {
-	b.members = append(b.members, member{row: r, from: len(b.words), to: len(b.words) + len(args)})
+func (b *bundle) add(r *row, args [][]byte, k *engine.Key) {
+	b.members = append(b.members, member{row: r, from: len(b.words), to: len(b.words) + len(args), hash: k.Hash, slot: k.Slot})
 	b.words = append(b.words, args...)
 }
 
 // claim adds the keys to the call's transaction.
 func (b *bundle) claim(c *call) {
-	for _, m := range b.members {
-		at := m.from + m.row.first
-		c.pos, c.keys = append(c.pos, at), append(c.keys, c.txn.Key(replica.KeyIn(c.database, b.words[at])))
+	for i := range b.members {
+		m := &b.members[i]
+		c.pos, c.keys = append(c.pos, m.from+m.row.first), append(c.keys, c.txn.Key(b.keyOf(i, c.database)))
 	}
+}
+
+// keyOf returns the key of member i.
+func (b *bundle) keyOf(i int, database uint8) engine.Key {
+	m := &b.members[i]
+	return engine.Key{Slot: m.slot, Space: database, Hash: m.hash, Name: b.words[m.from+m.row.first]}
 }
 
 // flags returns the flags of the members.
@@ -108,9 +132,9 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 	}
 	for i := 0; i < len(b.members) && !t.Again(); i++ {
 		m := b.next(c, i)
-		c.failed = false
+		c.failed, c.hits, c.misses = false, 0, 0
 		c.decide(t)
-		m.end, m.failed = c.w.Len(), c.failed
+		m.end, m.failed, m.hits, m.misses = c.w.Len(), c.failed, c.hits, c.misses
 	}
 }
 
@@ -173,7 +197,7 @@ func (b *bundle) executed(c *call, took time.Duration) {
 	mark := 0
 	for i := range b.members {
 		m := b.next(c, i)
-		c.failed = m.failed && mark < c.w.Len()
+		c.failed, c.hits, c.misses = m.failed && mark < c.w.Len(), m.hits, m.misses
 		c.wk.executed(c, took, mark)
 		mark = m.end
 	}
@@ -189,19 +213,20 @@ func (b *bundle) put(l *letter) {
 }
 
 // read reads what put has written.
-func (b *bundle) read(s *Server, l *letter) {
+func (b *bundle) read(s *Server, database uint8, l *letter) {
 	b.members, b.words = b.members[:0], b.words[:0]
 	for range l.upTo(len(l.words)) {
 		args := l.someWords()
 		if r := s.rowOf(args); r != nil && r.oneKey() && r.has(joins) {
-			b.add(r, args)
+			k := replica.KeyIn(database, args[r.first])
+			b.add(r, args, &k)
 		} else {
 			l.bad = true
 		}
 	}
 	if len(b.members) == 0 {
 		l.bad = true
-		b.add(s.table.all["ping"], ping)
+		b.add(s.table.all["ping"], ping, &engine.Key{})
 	}
 }
 

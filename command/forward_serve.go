@@ -136,7 +136,7 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 		x.readExec(&l)
 	case forBundle:
 		c.bundle = &m.bundle
-		c.bundle.read(s, &l)
+		c.bundle.read(s, c.database, &l)
 		c.row, c.args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
 	case forWoken:
 		x.woken = woken{key: l.upTo(math.MaxInt32), kind: record.Type(l.number()), gone: string(l.word())}

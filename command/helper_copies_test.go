@@ -93,6 +93,14 @@ func (x *twice) Done(t *replica.Txn) {
 }
 
 func (f *fakeCopies) Start(x *coordinator.Call) {
+	if x.Parts != nil {
+		x.Txn.Begin(x.Step)
+		for i := range x.Parts.Len() {
+			f.Start(x.Parts.Part(i))
+		}
+		x.Txn.Finish(nil, 0, 0)
+		return
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	word := "read"

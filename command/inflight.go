@@ -43,11 +43,12 @@ func (s *Server) overlapOf(r *row) overlapKind {
 // The exception is a write that reads the key and follows one that does not. A read of a single key
 // follows the previous one: see follow.
 type inflight struct {
-	kind    overlapKind // of all of them, on a standalone node
-	keys    []pendingKey
-	reply   int    // size of the largest recent reply
-	queued  bool   // the session's next command waits for all running commands,
-	waitFor uint64 // or only for those on the key with this hash, if it is not 0
+	kind      overlapKind // of all of them, on a standalone node
+	keys      []pendingKey
+	reply     int    // size of the largest recent reply
+	unbundled int    // commands that must not begin a loose bundle
+	queued    bool   // the session's next command waits for all running commands,
+	waitFor   uint64 // or only for those on the key with this hash, if it is not 0
 }
 
 // pendingKey is a key of a running command.
@@ -57,7 +58,9 @@ type pendingKey struct {
 	// overwrite says that the write is an overwrite. Until it completes, the coordinator may
 	// reissue it with a later timestamp, so a command that reads the key must wait.
 	overwrite bool
-	read      *started // a read of only this key, in a cluster
+	loose     looseKind // of its bundle
+	leads     bool      // it is a read of only this key, in a cluster, which another one can follow
+	of        *started
 }
 
 // Bounds for the running commands of a client: the number of keys, the bytes of one command's
@@ -91,6 +94,9 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	follows := kind == reading && t.Len() == 1
 	for i := range t.Len() {
 		if hash, _ := t.HashAt(i); f.conflicts(hash, kind, overwrite, follows) {
+			if slices.ContainsFunc(f.keys, func(a pendingKey) bool { return a.hash == hash && a.loose != notLoose && a.kind == kind }) {
+				f.unbundled = unbundledCommands
+			}
 			return hash, true
 		}
 	}
@@ -102,8 +108,12 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 func (f *inflight) conflicts(hash uint64, kind overlapKind, overwrite, follows bool) bool {
 	for i := range f.keys {
 		a := &f.keys[i]
-		inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite) || follows && a.read != nil
-		if a.hash == hash && !inOrder {
+		if a.hash != hash {
+			continue
+		}
+		inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite) || follows && a.leads
+		// The parts of a loose bundle may start late. Only the log of a slot keeps later commands behind them.
+		if !inOrder || a.loose == plainWrite || a.loose == exactWrite && overwrite {
 			return true
 		}
 	}
@@ -119,8 +129,8 @@ func (f *inflight) wait(hash uint64) resp.Verdict {
 // lastRead returns the last running read of only this key, in a cluster.
 func (f *inflight) lastRead(hash uint64) *started {
 	for i := len(f.keys) - 1; i >= 0; i-- {
-		if f.keys[i].hash == hash {
-			return f.keys[i].read
+		if a := &f.keys[i]; a.hash == hash && a.leads {
+			return a.of
 		}
 	}
 	return nil
@@ -131,14 +141,19 @@ func (f *inflight) lastRead(hash uint64) *started {
 func (cl *client) admit(x *started) bool {
 	f, c := &cl.inflight, &x.call
 	n, kind := c.txn.Len(), c.srv.overlapOf(c.row)
-	x.own = n
 	if kind == noOverlap || n == 0 || len(f.keys)+n > maxInflight || wordBytes(c.args) > maxArgBytes || c.row.large(c.args) ||
 		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.args) {
 		return false
 	}
 	f.kind = kind
+	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.args), of: x}
+	a.leads = c.srv.coordinator != nil && kind == reading && n == 1
+	if c.bundle != nil {
+		a.loose = c.bundle.loose
+	}
 	for i := range n {
-		f.keys = append(f.keys, x.pendingKey(i))
+		a.hash, _ = c.txn.HashAt(i)
+		f.keys = append(f.keys, a)
 	}
 	return true
 }
@@ -146,11 +161,7 @@ func (cl *client) admit(x *started) bool {
 // complete removes a command that has completed.
 func (cl *client) complete(x *started) {
 	f := &cl.inflight
-	for i := range x.own {
-		if at := slices.Index(f.keys, x.pendingKey(i)); at >= 0 {
-			f.keys = slices.Delete(f.keys, at, at+1)
-		}
-	}
+	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
 	f.reply = max(x.call.w.Len(), f.expectedReply()/2, 1)
 	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false, false)) {
 		f.queued = false

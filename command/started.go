@@ -27,7 +27,6 @@ type started struct {
 	kept      *resp.Kept // the session's input, if the arguments are not copied
 	args      [][]byte
 	keys      []int
-	own       int // number of keys when the command was admitted; its transaction may add others
 	startedAt time.Time
 	endedAt   time.Time // when the transaction ended
 	events    events
@@ -38,6 +37,9 @@ type started struct {
 	shares    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
 	bundle    *bundle                 // memory for that of the call; may be nil
+	parts     parts                   // of a loose bundle
+	whole     *started                // the bundle that this command is a part of, or nil
+	member    int                     // its index there
 
 	// The first memory of buf, args and keys, and of the open collections.
 	few struct {
@@ -92,7 +94,11 @@ func (w *worker) start(c *call) {
 		c.cl.last.Store(b.members[len(b.members)-1].row)
 	}
 	x.call.inCluster(&x.request, x, x, x.call.flags())
-	x.request.Overwrite = c.row.isOverwrite(x.args)
+	x.request.Overwrite = c.row.isOverwrite(c.args)
+	if c.bundle != nil && c.bundle.loose != notLoose {
+		x.request.Parts = x
+		x.parts.open.Store(1)
+	}
 	if !x.follow(before) {
 		w.srv.coordinator.Start(&x.request)
 	}
@@ -104,17 +110,6 @@ func (c *call) flags() flag {
 		return c.bundle.flags()
 	}
 	return c.row.flags
-}
-
-// pendingKey returns key i as a key of a running command.
-func (x *started) pendingKey(i int) pendingKey {
-	srv, r := x.call.srv, x.call.row
-	hash, _ := x.txn.HashAt(i)
-	a := pendingKey{hash: hash, kind: srv.overlapOf(r), overwrite: srv.overwrites(r, x.args)}
-	if srv.coordinator != nil && a.kind == reading && x.txn.Len() == 1 {
-		a.read = x
-	}
-	return a
 }
 
 // before returns the client's last read of the same single key, if it is still running.
@@ -184,6 +179,7 @@ func (x *started) takeBundle(b *bundle) {
 	}
 	x.buf, x.args = copyWords(x.buf[:0], x.args[:0], b.words)
 	x.bundle.members, x.bundle.words, x.call.bundle = append(x.bundle.members[:0], b.members...), x.args, x.bundle
+	x.bundle.loose, x.bundle.touch = b.loose, b.touch
 	clear(b.words) // they would keep an input buffer alive
 }
 
@@ -259,11 +255,10 @@ func (c *call) decideLate(t *replica.Txn) error {
 // Done implements replica.Step. It may run on any goroutine. It frees the memory of values at once,
 // because the session's turn may come much later. After later.Done, x may already be in use again.
 func (x *started) Done(t *replica.Txn) {
-	x.endedAt = time.Now()
 	x.call.sendEvents(t)
 	t.Trim()
-	if c := &x.call; len(t.Marked()) > 0 || len(c.missed) > 0 {
-		places := append(c.srv.waits.placesOf(t), c.missed...)
+	if c := &x.call; len(t.Marked()) > 0 || len(c.missed) > 0 || x.parts.wake != nil {
+		places := slices.Concat(c.srv.waits.placesOf(t), c.missed, x.parts.wake)
 		c.missed = nil
 		c.srv.wakeAt(places, x.leave)
 		return
@@ -273,8 +268,14 @@ func (x *started) Done(t *replica.Txn) {
 
 // leave gives the command back to the session's turn.
 func (x *started) leave() {
+	if x.whole != nil {
+		x = x.whole
+	}
+	if x.request.Parts != nil && x.parts.open.Add(-1) > 0 {
+		return
+	}
 	srv := x.call.srv
-	if x.kept != nil {
+	if x.endedAt = time.Now(); x.kept != nil {
 		x.kept.Release()
 	}
 	next, found := x.next.Swap(x), x.request.Found
@@ -292,7 +293,9 @@ func (x *started) finish() bool {
 	if x.overlaps {
 		c.cl.complete(x)
 	}
-	w.ended(c, 0)
+	if w.ended(c, 0); x.parts.all != nil {
+		x.takeParts()
+	}
 	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
 		c.bundle.executed(c, took)
 	} else {

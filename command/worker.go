@@ -335,11 +335,7 @@ func (w *worker) tried(c *call, mark int) {
 
 // claim starts the transaction of a command and adds its keys.
 func (c *call) claim() {
-	mode := c.row.mode(c.args)
-	if c.srv.coordinator != nil && c.row.has(readonly) {
-		mode = replica.Read // only this node's own engine can use that a command needs no values
-	}
-	c.txn.Reset(c.srv.store, mode, c.now, c)
+	c.txn.Reset(c.srv.store, c.mode(), c.now, c)
 	if c.row.has(partly) {
 		c.txn.UseParts()
 	}
@@ -355,6 +351,14 @@ func (c *call) claim() {
 	if c.own(c.touches(c.row)); c.tracks {
 		c.track(c.row, c.keys)
 	}
+}
+
+// mode returns the mode of the call's transaction.
+func (c *call) mode() engine.Mode {
+	if c.srv.coordinator != nil && c.row.has(readonly) {
+		return replica.Read // only this node's own engine can use that a command needs no values
+	}
+	return c.row.mode(c.args)
 }
 
 // anchor gives a script without declared keys one of its database, so that a cluster knows the slot.

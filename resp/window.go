@@ -25,7 +25,7 @@ type window struct {
 // keepReply bytes.
 const (
 	keepLaters = 1024
-	keepReply  = 1 << 10
+	keepReply  = 4 << 10
 )
 
 // later returns a Later, reused if possible.

@@ -1,0 +1,195 @@
+package command
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/resp"
+)
+
+// The members of a loose bundle have keys in any slots, and do not depend on each other. They are all reads of strings,
+// all overwrites, or all writes that look first. The coordinator takes them to the other owners together. A member that
+// needs more than that becomes a part: a started command of its own, whose reply takes the place of the member's.
+
+// looseKind says which loose bundles a command may be a member of.
+type looseKind uint8
+
+const (
+	notLoose looseKind = iota
+	plainRead
+	plainWrite
+	exactWrite
+)
+
+// sort sets the kind of command i, which has one key. Plain commands on a key that occurs again run alone, because the
+// later one would have to wait for the bundle.
+func (a *ahead) sort(i int) {
+	h, args := &a.hints[i], a.cmds[i]
+	switch r := h.row; {
+	case h.bundles():
+		h.loose = exactWrite
+		return
+	case !h.joins || r.has(typed) || h.key.Space != 0:
+	case r.has(readonly):
+		h.loose = plainRead
+	case r.isOverwrite(args) && wordBytes(args) <= coordinator.MaxQuick:
+		h.loose = plainWrite
+	}
+	for n := i - 1; n >= 0; n-- {
+		if before := &a.hints[n]; before.key.Hash == h.key.Hash {
+			before.loose, h.loose = notLoose, notLoose
+			return
+		}
+	}
+}
+
+// beginsLoose reports whether command i and the next one may be members of a loose bundle.
+func (a *ahead) beginsLoose(i int) bool {
+	return a.hints[i].loose != notLoose && i+1 < len(a.hints) && a.hints[i+1].loose == a.hints[i].loose
+}
+
+// unbundledCommands is how many of a client's commands run alone after a loose bundle has done more harm than good.
+const unbundledCommands = 1024
+
+// gatherLoose adds the call and the commands after it to the worker's bundle, as far as they can be members.
+func (w *worker) gatherLoose(c *call) {
+	a, b, f := &w.ahead, &w.bundle, &c.cl.inflight
+	b.loose, b.touch = a.hints[a.next-1].loose, c.touches(c.row)
+	if f.unbundled > 0 {
+		f.unbundled--
+		return
+	}
+	if !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1 || b.loose == exactWrite && !w.srv.coordinator.Logs() {
+		return
+	}
+	most, size, after := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0, noOverlap
+	if b.loose == exactWrite {
+		most, after = min(most, prefetchKeys), writing
+	}
+	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
+		h := &a.hints[i]
+		here := c.view.advertised(h.key.Slot) || b.loose != exactWrite && c.view.serves(h.key.Slot)
+		if size += wordBytes(a.cmds[i]); h.loose != b.loose || !h.joins || size > maxArgBytes || !here ||
+			h.row.has(noTouch) != c.row.has(noTouch) || h.row.has(denyoom) && !c.row.has(denyoom) ||
+			f.conflicts(h.key.Hash, after, false, false) {
+			break
+		}
+		b.add(h.row, a.cmds[i], &h.key)
+	}
+}
+
+// Len implements coordinator.Parts.
+func (x *started) Len() int { return len(x.bundle.members) }
+
+// Prepare implements coordinator.Series. The members run with the worker's call and transaction.
+func (x *started) Prepare(i int) (*replica.Txn, replica.Step) {
+	b, w := x.bundle, x.call.wk
+	m, c := &b.members[i], &w.call
+	c.row, c.args, c.keys, c.bundle = m.row, b.words[m.from:m.to], append(c.keys[:0], 0), nil
+	c.w, c.txn, c.from = x.call.w, w.txn, x.call.w.Len()
+	k := b.keyOf(i, c.database)
+	c.txn.ResetFor(&k, w.srv.store, replica.Write, c.now, (*memberStep)(c))
+	c.own(b.touch)
+	return c.txn, (*memberStep)(c)
+}
+
+// Tried implements coordinator.Series.
+func (x *started) Tried(i int, ok bool) {
+	m, c := &x.bundle.members[i], &x.call.wk.call
+	if !ok {
+		c.w.Truncate(c.from)
+	} else if len(c.txn.Marked()) > 0 { // clients have begun to wait after unobserved has looked
+		x.parts.wake = append(x.parts.wake, c.srv.waits.placesOf(c.txn)...)
+	}
+	if m.end, m.failed = c.w.Len(), c.failed; i == x.Len()-1 {
+		c.txn.Trim()
+	}
+}
+
+// memberStep is the call of a member that runs by Prepare.
+type memberStep call
+
+// Decide implements replica.Step.
+func (m *memberStep) Decide(t *replica.Txn) {
+	c := (*call)(m)
+	c.w.Truncate(c.from)
+	c.failed = false
+	if err := c.decideLate(t); err != nil {
+		c.failInstead(c.from, storeError(err))
+	}
+}
+
+// Done implements replica.Step.
+func (*memberStep) Done(*replica.Txn) {}
+
+// parts are those of a started bundle.
+type parts struct {
+	wake []place      // where clients wait for what the members have added
+	open atomic.Int32 // the bundle, and the parts that have not ended
+	mu   sync.Mutex   // guards all until open is 0
+	all  []*started
+}
+
+// Part implements coordinator.Parts.
+func (x *started) Part(i int) *coordinator.Call {
+	b, p := x.bundle, &started{txn: new(replica.Txn), whole: x, member: i}
+	m, c := &b.members[i], &p.call
+	*c = x.call
+	c.row, c.args, c.keys, c.bundle, c.txn = m.row, b.words[m.from:m.to], p.few.keys[:], nil, p.txn
+	c.w, c.opened, c.events, c.failed = resp.NewWriter(c.w.Proto(), nil), nil, nil, false
+	p.txn.Reset(c.srv.store, c.mode(), c.now, p)
+	p.txn.Key(b.keyOf(i, c.database))
+	p.txn.Origin = x.txn.Origin
+	p.txn.TouchOnly(b.touch)
+	p.txn.Begin(p)
+	from := &x.request
+	p.request = coordinator.Call{
+		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: from.Written, Anywhere: from.Anywhere,
+		Collections: c.row.has(typed),
+	}
+	if from.Overwrite { // an overwrite that only sends the record again does not decide
+		c.w.Raw(x.call.w.Bytes()[b.startOf(i):m.end])
+	}
+	x.parts.open.Add(1)
+	x.parts.mu.Lock()
+	defer x.parts.mu.Unlock()
+	x.parts.all = append(x.parts.all, p)
+	return &p.request
+}
+
+// startOf returns where the reply of member i starts.
+func (b *bundle) startOf(i int) int {
+	if i == 0 {
+		return 0
+	}
+	return b.members[i-1].end
+}
+
+// takeParts puts the replies of the parts in the place of those of their members. It needs the session's turn.
+func (x *started) takeParts() {
+	c, b, parts := &x.call, x.bundle, x.parts.all
+	if c.failed {
+		b.fail(c.w)
+		c.failed = false
+	}
+	if 4*len(parts) > len(b.members) {
+		c.cl.inflight.unbundled = unbundledCommands
+	}
+	slices.SortFunc(parts, func(p, q *started) int { return p.member - q.member })
+	replies, from := slices.Clone(c.w.Bytes()), 0
+	c.w.Truncate(0)
+	for i := range b.members {
+		m := &b.members[i]
+		reply := replies[min(from, len(replies)):min(m.end, len(replies))]
+		if from = m.end; len(parts) > 0 && parts[0].member == i {
+			p := &parts[0].call
+			c.wk.ended(p, 0)
+			reply, m.failed, m.hits, m.misses, parts = p.w.Bytes(), p.failed, p.hits, p.misses, parts[1:]
+		}
+		c.w.Raw(reply)
+		m.end = c.w.Len()
+	}
+}
