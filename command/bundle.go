@@ -79,7 +79,7 @@ func (w *worker) gatherInSlot(c *call) {
 
 // mayBundle reports whether the client's commands may be a bundle.
 func (w *worker) mayBundle(c *call) bool {
-	return c.view != nil && !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
+	return !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
 		(c.row.has(readonly) || !w.srv.Settings().evicts())
 }
 

@@ -62,7 +62,8 @@ func (w *worker) gatherLoose(c *call) {
 		f.unbundled--
 		return
 	}
-	if !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1 || b.loose == exactWrite && !w.srv.coordinator.Logs() {
+	nudges := c.view != nil && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1
+	if nudges || b.loose == exactWrite && !w.srv.coordinator.Logs() {
 		return
 	}
 	most, size, after := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0, noOverlap
@@ -71,7 +72,7 @@ func (w *worker) gatherLoose(c *call) {
 	}
 	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
 		h := &a.hints[i]
-		here := c.view.advertised(h.key.Slot) || b.loose != exactWrite && c.view.serves(h.key.Slot)
+		here := c.view == nil || c.view.advertised(h.key.Slot) || b.loose != exactWrite && c.view.serves(h.key.Slot)
 		if size += wordBytes(a.cmds[i]); h.loose != b.loose || !h.joins || size > maxArgBytes || !here ||
 			h.row.has(noTouch) != c.row.has(noTouch) || h.row.has(denyoom) && !c.row.has(denyoom) ||
 			f.conflicts(h.key.Hash, after, false, false) {

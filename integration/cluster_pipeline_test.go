@@ -57,7 +57,7 @@ func TestClusterPipelines(t *testing.T) {
 		x := c.nodes[0].connectTo(0)
 		for k := range l.sent {
 			if n, _ := strconv.ParseInt(x.mustDo(t, "GET", fmt.Sprint("counter", k)).str(), 10, 64); n < l.acked[k].Load() || n > l.sent[k].Load() {
-				t.Errorf("counter %d is %d after %d increments, of which %d were answered", k, n, l.sent[k].Load(), l.acked[k].Load())
+				t.Errorf("LOST WRITE, or one too many: counter %d is %d after %d increments, of which %d were answered", k, n, l.sent[k].Load(), l.acked[k].Load())
 			}
 		}
 	})
@@ -139,7 +139,7 @@ func (l *pipelineLoad) round(t *testing.T, x *conn, own string) {
 		if id := fmt.Sprint(k, " ", count.str()); count.errorCode() != "" {
 			clean = false
 		} else if l.acked[k].Add(1); l.seen[id] {
-			t.Errorf("two clients have got %s", id)
+			t.Errorf("LOST WRITE: two clients have got %s", id)
 		} else {
 			l.seen[id] = true
 		}
