@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"os/signal"
 	"strings"
@@ -147,8 +146,8 @@ func (m *mover) options(address, variable string) (*redis.Options, error) {
 		address = "redis://" + address
 	}
 	o, err := redis.ParseURL(address)
-	if _, quotes := errors.AsType[*url.Error](err); quotes { // the password must not be shown
-		err = errors.New("it cannot be parsed; special characters in a password need escapes such as %2F")
+	if err != nil || strings.Contains(address, "#") { // errors may quote the password
+		err = errors.New("it must be redis://[USER:PASSWORD@]HOST:PORT, and special characters in a password need escapes such as %2F")
 	}
 	if err == nil && o.DB != 0 {
 		err = errors.New("it names a database, but all databases are copied")
@@ -218,7 +217,7 @@ func (m *mover) importKeys() error {
 	case err != nil:
 		return err
 	case m.place == "-":
-		return m.take(transfer.Pipe(os.Stdin), nil)
+		return m.take(transfer.Pipe(os.Stdin))
 	case strings.Contains(m.place, "://"):
 		from, err := m.options(m.place, "REDISCLI_AUTH")
 		if err != nil || m.compare {
@@ -227,6 +226,9 @@ func (m *mover) importKeys() error {
 		return transfer.Follow(m.ctx, from, m.rldb, m.report, m.merge)
 	}
 	files, err := transfer.LogFiles(m.place)
+	if errors.Is(err, os.ErrNotExist) && strings.Contains(m.place, "@") { // it may have a password
+		return errors.New("there is no such file; the URL of a server begins with redis://")
+	}
 	if err != nil {
 		return err
 	}
@@ -250,14 +252,10 @@ func (m *mover) restore() error {
 		return err
 	}
 	if m.place == "-" {
-		return m.take(transfer.Pipe(os.Stdin), nil)
+		return m.take(transfer.Pipe(os.Stdin))
 	}
 	if stat, err := os.Stat(m.place); err != nil || !stat.IsDir() {
 		return m.take(transfer.File(m.place))
 	}
-	sources, err := transfer.Backups(m.place)
-	if err != nil {
-		return err
-	}
-	return transfer.Load(m.ctx, m.rldb, m.report, sources...)
+	return m.take(transfer.Backups(m.place))
 }

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -242,7 +243,20 @@ func TestFilesOfRedis(t *testing.T) {
 		if out := mustMove(t, 2, "import", file, "--to", url); !strings.Contains(out, "ends too early") {
 			t.Error(out)
 		}
+		pipe := exec.CommandContext(t.Context(), nodeBinary(t, false), "import", "-", "--to", url)
+		pipe.Env, pipe.Stdin = childEnv(), bytes.NewReader(b[:len(b)-100])
+		if out, err := pipe.CombinedOutput(); err == nil {
+			t.Errorf("through a pipe: %s", out)
+		}
 		says(t, to, ":0$", "DBSIZE")
+	})
+
+	t.Run("no password is shown", func(t *testing.T) {
+		for _, source := range []string{"redis://:/s3cret@" + ref.addr, "redis://:?s3cret@" + ref.addr, ":s3cret@" + ref.addr} {
+			if out := mustMove(t, 2, "import", source, "--to", url); strings.Contains(out, "s3cret") {
+				t.Error(out)
+			}
+		}
 	})
 
 	t.Run("append-only log", func(t *testing.T) {
@@ -254,7 +268,7 @@ func TestFilesOfRedis(t *testing.T) {
 			return nil
 		})
 		sendAll(t, from, []string{"MULTI", "RENAME l2 renamed", "SUNIONSTORE union t1 t2", "SET brief 1 PX 50", "INCR brief", "PERSIST brief",
-			"EXEC", "MOVE h2 3", "SELECT 3", "SET late v EX 5000", "SELECT 0"})
+			"EXEC", "XADD x1 MAXLEN ~ 9 LIMIT 9 7-7 f v", "MOVE h2 3", "SELECT 3", "SET late v EX 5000", "SELECT 0"})
 		want := content(t, ref.addr)
 		logs, _ := filepath.Glob(filepath.Join(dir, "appendonlydir", "*.incr.aof"))
 		f, err := os.OpenFile(logs[len(logs)-1], os.O_APPEND|os.O_WRONLY, 0)
@@ -392,6 +406,7 @@ func TestMoveAndBackUp(t *testing.T) {
 		before = append(before, fmt.Sprint("0 new:s", i, " GET #"), fmt.Sprint("0 new:l", i, " LRANGE # 0 -1"))
 		return true
 	})
+	c.nodes[2].mustDo("FUNCTION", "LOAD", strings.NewReplacer("sample", "other", "answer", "alone").Replace(sampleLibrary))
 	c.nodes[1].kill() // one may be away
 	second := mustMove(t, 0, "backup", dir, "--from", url)
 	if t.Log(second); !strings.Contains(second, "deleted: 2") {
@@ -406,7 +421,9 @@ func TestMoveAndBackUp(t *testing.T) {
 	}
 
 	five := startCluster(t, 5, options)
-	t.Log(mustMove(t, 0, "restore", dir, "--to", urlOf(five.nodes[0].addr())))
+	url = urlOf(five.nodes[0].addr())
+	mustMove(t, 2, "restore", filepath.Join(dir, "000002.rdb"), "--to", url)
+	t.Log(mustMove(t, 0, "restore", dir, "--to", url))
 	got := five.content()
 	for _, name := range before {
 		if got[name] == "" {
@@ -422,6 +439,7 @@ func TestMoveAndBackUp(t *testing.T) {
 	}
 	mustBeEqual(t, got, want)
 	says(t, five.nodes[4].connectTo(0), ":42$", "FCALL", "answer", "0")
+	says(t, five.nodes[4].connectTo(0), ":42$", "FCALL", "alone", "0")
 	five.stopAll()
 	for _, n := range five.nodes {
 		mustMove(t, 0, "check", "--dir", n.dir)

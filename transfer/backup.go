@@ -34,9 +34,11 @@ func Backup(ctx context.Context, from *Server, to io.Writer, r *Report) error {
 // write writes the file. info are its further names and values.
 func (b *backup) write(to io.Writer, info ...string) error {
 	b.file = rdb.NewWriter(to, append(info, "ctime", strconv.FormatInt(now()/1000, 10))...)
-	libraries, err := b.dumper.from.libraries(b.ctx)
+	libraries, err := b.dumper.from.libraries(b.ctx, func(head string) {
+		b.report.say("the nodes have different versions of the library %.100q; the first one is saved", head)
+	})
 	if err == nil {
-		err = b.file.Libraries(libraries)
+		err = b.file.Libraries(rdb.Dump(libraries...))
 	}
 	if err == nil {
 		err = b.dumper.from.list(b.ctx, b.page)

@@ -54,8 +54,28 @@ func readCommand(in *bufio.Reader) (c command, err error) {
 		err = fmt.Errorf("%w: it has no words", errCommand)
 	case err == nil:
 		c.name = strings.ToUpper(string(c.words[0]))
+		c.dropLimit()
 	}
 	return c, err
+}
+
+// dropLimit removes the LIMIT from "XADD … MAXLEN = n LIMIT m" and the like. Redis makes that of a "~", and ignores it when
+// it reads a log or follows a primary. No server accepts it from a client.
+func (c *command) dropLimit() {
+	for i := 2; (c.name == "XADD" || c.name == "XTRIM") && i+1 < len(c.words); i++ {
+		switch strings.ToUpper(string(c.words[i])) {
+		case "NOMKSTREAM":
+		case "MAXLEN", "MINID":
+			if i++; string(c.words[i]) == "=" {
+				i++
+			}
+		case "LIMIT":
+			c.words = slices.Delete(c.words, i, i+2)
+			return
+		default:
+			return
+		}
+	}
 }
 
 func (c *command) args() []any {

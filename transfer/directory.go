@@ -93,7 +93,7 @@ func BackupTo(ctx context.Context, from *Server, dir string, r *Report) error {
 		return err
 	}
 	_ = os.Remove(backupPath(dir, last, "index")) // there may be none
-	r.say("the back-up is %s", backupPath(dir, last+1, "rdb"))
+	r.say("%s has %d back-ups now", dir, last+1)
 	return nil
 }
 
@@ -121,8 +121,8 @@ func (b *backup) writeFiles(dir *os.File, series string, number int) (err error)
 	return err
 }
 
-// Backups returns the sources that restore the last back-up in a directory. It checks all files first.
-func Backups(dir string) (all []Source, err error) {
+// Backups returns the keys of the last back-up in a directory. It checks all files first.
+func Backups(dir string) (_ Source, err error) {
 	last, err := countBackups(dir)
 	if err == nil && last == 0 {
 		err = fmt.Errorf("%s has no back-up: there is no file 000001.rdb", dir)
@@ -137,15 +137,24 @@ func Backups(dir string) (all []Source, err error) {
 		if info, err = readFile(path, ignore); err == nil && info[seriesInfo] != fmt.Sprint(series, "/", n) {
 			err = fmt.Errorf("%s does not follow the back-ups before it", path)
 		}
-		all = append(all, func(visit func(*rdb.Key) error) error {
-			_, err := readFile(path, func(k *rdb.Key) error {
-				if k.Type == rdb.Library && n < last { // each file has all libraries
-					return nil
-				}
-				return visit(k)
-			})
-			return err
+	}
+	return func(visit func(*rdb.Key) error) error { return readSeries(dir, last, visit) }, err
+}
+
+// readSeries visits each key as the latest file has it. Each file has all libraries.
+func readSeries(dir string, last int, visit func(*rdb.Key) error) (err error) {
+	later := map[place]bool{}
+	for n := last; n > 0 && err == nil; n-- {
+		_, err = readFile(backupPath(dir, n, "rdb"), func(k *rdb.Key) error {
+			p := place{k.Database, string(k.Name)}
+			switch library := k.Type == rdb.Library; {
+			case library && n < last, !library && later[p]:
+				return nil
+			case !library && n > 1:
+				later[p] = true
+			}
+			return visit(k)
 		})
 	}
-	return all, err
+	return err
 }

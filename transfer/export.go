@@ -173,23 +173,42 @@ func (d *dumper) dump(ctx context.Context, keys []listed, visit func(*dumped) er
 	return nil
 }
 
-// libraries returns what FUNCTION DUMP returns.
-func (s *Server) libraries(ctx context.Context) ([]byte, error) {
-	o := &op{args: []any{"FUNCTION", "DUMP"}}
-	err := s.do(ctx, []*op{o})
-	return []byte(as[string](o.reply)), cmp.Or(err, o.err)
+// libraries returns those of all nodes that answer, because each has its own. If two have the same name, the one of the
+// node that was named counts, and differs gets its first line.
+func (s *Server) libraries(ctx context.Context, differs func(head string)) (all []*rdb.Value, err error) {
+	byName, answered := map[string]string{}, false
+	for _, addr := range append([]string{s.options.Addr}, s.members...) {
+		var payload string
+		if payload, err = s.client(addr, 0).FunctionDump(ctx).Result(); passing(err) {
+			continue
+		}
+		texts, damage := rdb.RestoreLibraries([]byte(payload))
+		if answered = true; err != nil || damage != nil {
+			return nil, fmt.Errorf("cannot read the functions of %s: %w", addr, cmp.Or(err, damage))
+		}
+		for _, text := range texts {
+			head, _, _ := strings.Cut(text, "\n")
+			_, name, _ := strings.Cut(head, "name=")
+			name, _, _ = strings.Cut(strings.TrimSpace(name), " ")
+			if first, known := byName[name]; !known {
+				byName[name], all = text, append(all, &rdb.Value{Type: rdb.Library, Items: [][]byte{[]byte(text)}})
+			} else if first != text {
+				differs(head)
+			}
+		}
+	}
+	if answered {
+		err = nil
+	}
+	return all, err
 }
 
 // keys returns the libraries and keys of a running rldb.
 func (s *Server) keys(ctx context.Context) Source {
 	return func(visit func(*rdb.Key) error) error {
-		var texts []string
-		payload, err := s.libraries(ctx)
-		if err == nil {
-			texts, err = rdb.RestoreLibraries(payload)
-		}
-		for i := 0; i < len(texts) && err == nil; i++ {
-			err = visit(&rdb.Key{Value: rdb.Value{Type: rdb.Library, Items: [][]byte{[]byte(texts[i])}}})
+		libraries, err := s.libraries(ctx, func(string) {})
+		for i := 0; i < len(libraries) && err == nil; i++ {
+			err = visit(&rdb.Key{Value: *libraries[i]})
 		}
 		if err != nil {
 			return err

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/system"
 )
 
 const readBytes = 256 << 10
@@ -16,11 +18,11 @@ const readBytes = 256 << 10
 func readKeys(in *bufio.Reader, visit func(*rdb.Key) error) (info map[string]string, err error) {
 	for r := rdb.NewReader(in, now); ; {
 		k, err := r.Next()
-		if err == nil {
-			err = visit(k)
-		}
 		if err == io.EOF {
 			return r.Info, nil
+		}
+		if err == nil {
+			err = visit(k)
 		}
 		if err != nil {
 			return nil, err
@@ -58,22 +60,46 @@ func readFile(path string, visit func(*rdb.Key) error) (info map[string]string, 
 
 func ignore(*rdb.Key) error { return nil }
 
-// Pipe returns the keys of an RDB file that can be read only once.
-func Pipe(from io.Reader) Source {
-	return func(visit func(*rdb.Key) error) error {
-		_, err := readAll(from, visit)
-		return err
+// Pipe is File for input that can be read only once. It keeps that in a temporary file.
+func Pipe(from io.Reader) (Source, error) {
+	f, err := system.TempFile(os.TempDir())
+	if err != nil {
+		return nil, err
 	}
+	if err := checkWhole(readAll(io.TeeReader(from, f), ignore)); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return func(visit func(*rdb.Key) error) error {
+		defer f.Close()
+		_, err := f.Seek(0, io.SeekStart)
+		if err == nil {
+			_, err = readAll(f, visit)
+		}
+		return err
+	}, nil
 }
 
-// File returns the keys of an RDB file. It checks a regular file first, so that nothing of a damaged one is loaded.
+// File returns the keys of an RDB file. It checks the file first, so that nothing of a damaged one is loaded.
 func File(path string) (Source, error) {
-	stat, err := os.Stat(path)
-	if err == nil && stat.Mode().IsRegular() {
-		_, err = readFile(path, ignore)
+	if stat, err := os.Stat(path); err == nil && !stat.Mode().IsRegular() {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		return Pipe(f)
 	}
 	return func(visit func(*rdb.Key) error) error {
 		_, err := readFile(path, visit)
 		return err
-	}, err
+	}, checkWhole(readFile(path, ignore))
+}
+
+// checkWhole takes the results of readAll, and returns an error unless the file has all keys of its server.
+func checkWhole(info map[string]string, err error) error {
+	if _, n, ok := strings.Cut(info[seriesInfo], "/"); err == nil && ok && n != "1" {
+		return errors.New("this back-up has only what has changed since the one before: pass its directory to rldb restore")
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -52,7 +53,6 @@ func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, mer
 	if err := f.copy(); err != nil {
 		return err
 	}
-	r.say("copied %s", r.totals())
 	f.ctx = context.WithoutCancel(ctx) // what was begun must end
 	f.read()
 	if err := f.follow(ctx); err != nil {
@@ -182,12 +182,32 @@ func (f *follower) follow(ctx context.Context) error {
 	return nil
 }
 
+// quietTime is how long Redis must get no writes at the end.
+const quietTime = time.Second
+
+// clearDoubts copies the keys again whose commands have had no clear outcome, because those may have taken effect late.
+func (f *follower) clearDoubts() error {
+	if len(f.to.doubted) == 0 {
+		return nil
+	}
+	for _, addr := range f.to.hanging(f.ctx) {
+		f.report.Faults++
+		fmt.Fprintf(f.report.Findings, "%s does not answer, and may repeat old writes when it continues: kill it before you switch over\n", addr)
+	}
+	maps.Copy(f.stale, f.to.doubted)
+	return f.settle()
+}
+
 // finish applies all that Redis has now, and checks that nothing more comes.
 func (f *follower) finish() error {
 	var before int64
 	for round := range 2 {
 		if before = f.writes; round == 1 {
-			<-time.After(acknowledgeEvery)
+			quiet := time.After(quietTime)
+			if err := f.clearDoubts(); err != nil {
+				return err
+			}
+			<-quiet
 		}
 		end, err := f.sourceOffset()
 		for err == nil && f.applied.Load() < end {

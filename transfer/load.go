@@ -25,29 +25,29 @@ const (
 	wholeBytes = 1 << 20
 )
 
-// Load stores the keys of some sources, one source after the other. A key that has expired deletes the one of its name.
-func Load(ctx context.Context, to *Server, r *Report, sources ...Source) error {
-	l := &loader{ctx: ctx, to: to, report: r}
-	for _, from := range sources {
-		if err := l.all(from); err != nil {
-			return err
-		}
-	}
-	r.say("copied %s", r.totals())
-	return nil
+// Load stores the keys of a source.
+func Load(ctx context.Context, to *Server, r *Report, from Source) error {
+	return (&loader{ctx: ctx, to: to, report: r}).all(from)
 }
 
 func (l *loader) all(from Source) error {
 	err := from(func(k *rdb.Key) error {
-		if k.Type != rdb.Library && k.Type != rdb.Module && !gone(k) {
+		switch {
+		case k.Type == rdb.Library:
+		case gone(k):
+			return nil
+		case k.Type != rdb.Module:
 			l.report.count("copied", len(k.Name)+k.Size())
 		}
 		return l.add(k)
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		err = l.flush()
 	}
-	return l.flush()
+	if err == nil {
+		l.report.say("copied %s", l.report.totals())
+	}
+	return err
 }
 
 // add stores a key, at the latest at the next flush.

@@ -25,10 +25,11 @@ type mirror struct {
 	offset   int64 // of the end of the last command
 
 	seed     maphash.Seed
-	expiries map[uint64]int64 // by the hash of a place. Too early a time does no harm
+	expiries map[uint64]int64 // by the hash of a place. Too early a time does no harm. See also expires
 	ahead    map[place]int64  // the offsets of copies
 	stale    map[place]bool   // to be copied again
 	repeats  []repeat         // not sent yet
+	planned  int64            // when the first of them was
 
 	writes, recopied int64
 }
@@ -56,18 +57,23 @@ func newMirror(ctx context.Context, source *Server, l loader, merges bool) (*mir
 	}, err
 }
 
-// expires notes the expiry of a key, or that it has none.
+// expires notes the expiry of a key, or 0. If the mirror merges, it notes all keys, because rldb may have other values
+// under the names that it does not know.
 func (m *mirror) expires(p place, at int64) {
-	if h := maphash.Comparable(m.seed, p); at == 0 {
+	if h := maphash.Comparable(m.seed, p); at == deleted || at == 0 && !m.merges {
 		delete(m.expiries, h)
 	} else {
 		m.expiries[h] = at
 	}
 }
 
-func (m *mirror) mayHaveExpired(p place) bool {
+// deleted is the expiry of a key that does not exist.
+const deleted = -1
+
+// mayDiffer reports whether a key may have expired at rldb, or may be one of rldb's own.
+func (m *mirror) mayDiffer(p place) bool {
 	at, has := m.expiries[maphash.Comparable(m.seed, p)]
-	return has && at <= now()+expiryMargin
+	return at > 0 && at <= now()+expiryMargin || !has && m.merges
 }
 
 // apply applies the next commands of the stream.
@@ -136,14 +142,26 @@ func (m *mirror) plan(c *command, keys []place) {
 	}
 	replaces := c.replaces()
 	unsure := func(p place) bool {
-		return p.database >= databases || isAhead(p) || m.stale[p] || !replaces && m.mayHaveExpired(p)
+		return p.database >= databases || isAhead(p) || m.stale[p] || !replaces && m.mayDiffer(p)
+	}
+	if c.inexact() && len(keys) == 0 {
+		m.report.fault(m.database, nil, c.name+" was left out, because it names no keys")
 	}
 	if c.inexact() || slices.ContainsFunc(keys, unsure) {
 		m.distrust(keys)
 		return
 	}
-	if at := c.expiryAt(); len(keys) > 0 && (at > 0 || replaces || c.name == "PERSIST") {
-		m.expires(keys[0], c.number(at))
+	switch at := c.expiryAt(); {
+	case len(keys) == 0:
+	case c.name == "DEL", c.name == "UNLINK":
+		m.expires(keys[0], deleted)
+	case at > 0:
+		m.expires(keys[0], max(c.number(at), 1))
+	case replaces, c.name == "PERSIST":
+		m.expires(keys[0], 0)
+	}
+	if len(m.repeats) == 0 {
+		m.planned = now()
 	}
 	r := repeat{op{database: m.database, args: c.args()}, keys}
 	if len(keys) > 0 {
@@ -157,11 +175,12 @@ func (c *command) replaces() bool {
 	return c.name == "DEL" || c.name == "UNLINK" || c.name == "SET" && c.find(3, "NX", "XX", "KEEPTTL", "IFEQ") == 0
 }
 
-// inexact reports whether a command sets an expiry that depends on the time or on another key.
+// inexact reports whether a command sets an expiry that depends on the time or on another key, or may use keys that it
+// does not name.
 func (c *command) inexact() bool {
 	switch c.name {
 	case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "GETEX", "RESTORE", "RESTORE-ASKING", "RENAME", "RENAMENX", "COPY", "MOVE",
-		"EVAL", "EVALSHA":
+		"EVAL", "EVALSHA", "SORT":
 		return true
 	}
 	return c.name == "SET" && c.find(3, "EX", "PX", "EXAT") > 0
@@ -181,11 +200,12 @@ func (m *mirror) repeat() {
 	}
 	m.to.send(m.ctx, ops, true)
 	failed, passed := map[place]bool{}, false
+	late := now()-m.planned > expiryMargin/2 // keys may have expired meanwhile
 	for _, r := range m.repeats {
 		if r.err != nil && len(r.keys) == 0 {
 			m.report.fault(r.database, nil, fmt.Sprintf("%s was left out: %v", r.args[0], r.err))
 		}
-		if r.err != nil || slices.ContainsFunc(r.keys, func(p place) bool { return failed[p] }) {
+		if r.err != nil || late || slices.ContainsFunc(r.keys, func(p place) bool { return failed[p] }) {
 			for _, p := range r.keys {
 				failed[p], m.stale[p] = true, true
 			}
@@ -282,7 +302,9 @@ func (m *mirror) store(p place, reply any) (err error) {
 			k.Value = rdb.Value{Type: rdb.Module, Lost: err.Error()}
 		}
 	}
-	m.expires(p, k.ExpireAt)
+	if m.expires(p, k.ExpireAt); k.Empty() {
+		m.expires(p, deleted)
+	}
 	return m.add(k)
 }
 

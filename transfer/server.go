@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -23,6 +25,7 @@ const databases = 16
 type Server struct {
 	options *redis.Options
 	clients map[endpoint]*redis.Client
+	doubted map[place]bool // keys of commands that have failed, and may still take effect
 
 	// These are empty unless it is a cluster.
 	members   []string // their addresses, sorted
@@ -41,11 +44,13 @@ const (
 	lanes = 4
 	// patience is how long a server may be silent or unavailable.
 	patience = time.Minute
+	// answerTime is how long a member may take if another one can be asked instead.
+	answerTime = 2 * time.Second
 )
 
 // newServer returns a client that uses only the server of the options.
 func newServer(o *redis.Options) *Server {
-	return &Server{options: o, clients: map[endpoint]*redis.Client{}, slots: map[int]uint16{}}
+	return &Server{options: o, clients: map[endpoint]*redis.Client{}, slots: map[int]uint16{}, doubted: map[place]bool{}}
 }
 
 // Connect returns a client of a node, or of all nodes of its cluster.
@@ -82,6 +87,7 @@ func (s *Server) client(addr string, database int) *redis.Client {
 		}
 		o.Addr, o.DB, o.Protocol, o.DisableIdentity, o.PoolSize = addr, database, 2, true, lanes
 		o.MaxRetries, o.DialerRetries, o.ReadTimeout, o.WriteTimeout = -1, 1, patience, patience
+		o.ContextTimeoutEnabled = true
 		s.clients[at] = redis.NewClient(&o)
 	}
 	return s.clients[at]
@@ -141,12 +147,24 @@ func parseNodes(text, host string) (members, primaries []string) {
 // refresh reads the map again, from a member that answers.
 func (s *Server) refresh(ctx context.Context) {
 	for _, addr := range s.members {
-		brief, cancel := context.WithTimeout(ctx, 2*time.Second)
+		brief, cancel := context.WithTimeout(ctx, answerTime)
 		err := s.readMap(brief, addr)
 		if cancel(); err == nil {
 			return
 		}
 	}
+}
+
+// hanging returns the nodes that neither answer nor refuse connections.
+func (s *Server) hanging(ctx context.Context) (addrs []string) {
+	for _, addr := range s.nodes() {
+		brief, cancel := context.WithTimeout(ctx, answerTime)
+		err := s.client(addr, 0).Ping(brief).Err()
+		if cancel(); os.IsTimeout(err) {
+			addrs = append(addrs, addr)
+		}
+	}
+	return addrs
 }
 
 // op is a command with its result.
@@ -196,6 +214,16 @@ func (s *Server) send(ctx context.Context, ops []*op, ordered bool) {
 		wg.Go(func() { pipeline(ctx, to.client, ops) })
 	}
 	wg.Wait()
+	for _, o := range ops {
+		if o.key != nil && inDoubt(o.err) {
+			s.doubted[place{o.database, string(o.key)}] = true
+		}
+	}
+}
+
+// inDoubt reports whether a command that has ended with an error may still take effect.
+func inDoubt(err error) bool {
+	return err != nil && (!hasCode(err, "") && !errors.Is(err, syscall.ECONNREFUSED) || hasCode(err, "NOQUORUM"))
 }
 
 func pipeline(ctx context.Context, c *redis.Client, ops []*op) {
@@ -232,11 +260,14 @@ func general(err error) bool {
 
 // retry calls f until it returns no passing error, or for too long.
 func (s *Server) retry(ctx context.Context, f func() error) error {
-	until := time.Now().Add(patience)
+	var until time.Time
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		err := f()
 		if hasCode(err, "ERR SELECT") {
 			return fmt.Errorf("%w: for databases other than 0, start the nodes with --forward yes", err)
+		}
+		if until.IsZero() { // the first try may have taken that long
+			until = time.Now().Add(patience)
 		}
 		if !passing(err) || time.Now().After(until) {
 			return err

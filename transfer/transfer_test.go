@@ -3,19 +3,27 @@ package transfer
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"hash/maphash"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 
+	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/rdb"
 )
 
 // The integration tests move real data.
@@ -31,6 +39,55 @@ func TestReadCommand(t *testing.T) {
 			t.Errorf("%q: %+v, %v; want %v", text, c, err, want)
 		}
 	}
+}
+
+func TestDropLimit(t *testing.T) {
+	for text, want := range map[string]string{
+		"XADD k NOMKSTREAM maxlen = 5 limit 9 1-1 f v": "XADD k NOMKSTREAM maxlen = 5 1-1 f v", "XTRIM k LIMIT 9 MINID = 5": "XTRIM k MINID = 5",
+		"XADD k 1-1 LIMIT 9": "", "XADD LIMIT MAXLEN 5 1-1 LIMIT 9": "", "SORT k LIMIT 0 9": "", "XTRIM k LIMIT": "",
+	} {
+		c := command{name: strings.Fields(text)[0], words: bytes.Fields([]byte(text))}
+		if c.dropLimit(); string(bytes.Join(c.words, []byte(" "))) != cmp.Or(want, text) {
+			t.Errorf("%s: %s", text, c.words)
+		}
+	}
+}
+
+func TestEndOfTheTargetIsNoEndOfTheFile(t *testing.T) {
+	var file bytes.Buffer
+	w := rdb.NewWriter(&file)
+	if err := errors.Join(w.Key(0, []byte("k"), 0, tombstone), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := readKeys(bufio.NewReader(&file), func(*rdb.Key) error { return io.EOF }); err == nil {
+		t.Error("there is no error")
+	}
+}
+
+// silentServer returns a client of a server that accepts connections, and closes them after some time without an answer.
+func silentServer(t *testing.T, after time.Duration) *Server {
+	s := newServer(&redis.Options{Addr: "silent", Dialer: func(context.Context, string, string) (net.Conn, error) {
+		own, other := net.Pipe()
+		time.AfterFunc(after, func() { other.Close() })
+		return own, nil
+	}})
+	t.Cleanup(s.Close)
+	return s
+}
+
+func TestSilentNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, tries := silentServer(t, 2*patience), 0
+		_ = s.retry(t.Context(), func() error {
+			o := &op{key: []byte("k"), args: []any{"INCR", "k"}}
+			s.send(t.Context(), []*op{o}, true)
+			tries++
+			return o.err
+		})
+		if hanging := s.hanging(t.Context()); tries < 2 || !s.doubted[place{0, "k"}] || len(hanging) != 1 {
+			t.Errorf("%d tries; in doubt: %v; hanging: %q", tries, s.doubted, hanging)
+		}
+	})
 }
 
 func TestParseManifest(t *testing.T) {
@@ -55,20 +112,25 @@ func TestParseNodes(t *testing.T) {
 // TestPlan checks for some commands after a snapshot whether they are repeated, and which keys are copied again.
 func TestPlan(t *testing.T) {
 	for commands, want := range map[string]string{
-		"INCR n;RPOPLPUSH n m":                  "[INCR RPOPLPUSH] []",
-		"INCR old":                              "[] [old]",
-		"SET old v;INCR old":                    "[SET INCR] []",
-		"SET old v XX":                          "[] [old]",
-		"PEXPIREAT n 5;PERSIST n":               "[PEXPIREAT] [n]",
-		"SET n v PXAT 99999999999999;PERSIST n": "[SET PERSIST] []",
-		"SETEX n 9 v;RPOPLPUSH n m;INCR m":      "[] [m n]",
-		"INCR copied":                           "[] []",
-		"RPOPLPUSH copied m":                    "[] [copied m]",
-		"MSET n 1 copied 2;DEL n m":             "[SET DEL DEL] []",
+		"INCR n;RPOPLPUSH n m":                      "[INCR RPOPLPUSH] []",
+		"INCR old":                                  "[] [old]",
+		"SET old v;INCR old":                        "[SET INCR] []",
+		"SET old v XX":                              "[] [old]",
+		"PEXPIREAT n 5;PERSIST n":                   "[PEXPIREAT] [n]",
+		"SET n v PXAT 99999999999999;PERSIST n":     "[SET PERSIST] []",
+		"SETEX n 9 v;RPOPLPUSH n m;INCR m":          "[] [m n]",
+		"INCR copied":                               "[] []",
+		"RPOPLPUSH copied m":                        "[] [copied m]",
+		"MSET n 1 copied 2;DEL n m":                 "[SET DEL DEL] []",
+		"SORT n BY w* STORE n":                      "[] [n]",
+		"merge;INCR known;INCR n":                   "[INCR] [n]",
+		"merge;SET n 1;INCR n;DEL known;INCR known": "[SET INCR DEL] [known]",
 	} {
 		m := &mirror{seed: maphash.MakeSeed(), expiries: map[uint64]int64{}, stale: map[place]bool{}, ahead: map[place]int64{{0, "copied"}: 99}}
 		m.specs, m.offset = keySpecs{"RPOPLPUSH": {1, 2, 1, false}}, 1
+		commands, m.merges = strings.CutPrefix(commands, "merge;")
 		m.expires(place{0, "old"}, now())
+		m.expires(place{0, "known"}, 0)
 		for text := range strings.SplitSeq(commands, ";") {
 			c := command{name: strings.Fields(text)[0], words: bytes.Fields([]byte(text))}
 			if m.specs["SET"] = (keySpec{1, 1, 1, false}); !m.specs.has(c.name) {
