@@ -70,7 +70,7 @@ func (w *worker) gatherInSlot(c *call) {
 	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
 		h, args := &a.hints[i], a.cmds[i]
 		if size += wordBytes(args); !h.bundles() || h.key.Slot != c.key.Slot || size > maxArgBytes ||
-			len(b.words)+len(args) > mostWords || h.row.has(denyoom) && !c.row.has(denyoom) {
+			len(b.words)+len(args) > mostWords || h.row.has(denyoom) != c.row.has(denyoom) {
 			break
 		}
 		b.add(h.row, args, &h.key)

@@ -151,7 +151,7 @@ func (x *started) Part(i int) *coordinator.Call {
 		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: from.Written, Anywhere: from.Anywhere,
 		Collections: c.row.has(typed),
 	}
-	if from.Overwrite { // an overwrite that only sends the record again does not decide
+	if from.Overwrite && !x.call.failed { // an overwrite that only sends the record again does not decide
 		c.w.Raw(x.call.w.Bytes()[b.startOf(i):m.end])
 	}
 	x.parts.open.Add(1)

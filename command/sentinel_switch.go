@@ -6,16 +6,15 @@ import "fmt"
 const switchChannel = "+switch-master"
 
 // announceMaster tells this node's subscribers if a view has another master for clients of Sentinel. Some clients ask
-// only once, and rely on this message afterwards. Only SetTopology may call it.
+// only once, and rely on this message afterwards.
 func (s *Server) announceMaster(t *Topology) {
 	now, usable := t.master()
 	if !usable {
 		return
 	}
-	old, channel := s.master, []byte(switchChannel)
-	s.master = now
-	same := old.Host == now.Host && old.Port == now.Port && old.TLSPort == now.TLSPort
-	if same || old.ID == "" || !s.actsAsOne() || s.hub.receivers(channel) == 0 {
+	old, channel := s.master.Swap(&now), []byte(switchChannel)
+	same := old == nil || old.Host == now.Host && old.Port == now.Port && old.TLSPort == now.TLSPort
+	if same || !s.actsAsOne() || s.hub.receivers(channel) == 0 {
 		return
 	}
 	if name := s.sentinelName(); name != "" {

@@ -117,7 +117,7 @@ type Server struct {
 	followers followers
 	nudges    nudges
 	bounces   bounces
-	master    Member // the last usable one for clients of Sentinel; only SetTopology uses it
+	master    atomic.Pointer[Member] // the last usable one for clients of Sentinel
 	shared    sharedSettings
 
 	coordinator Copies  // nil if there is only the store

@@ -290,11 +290,11 @@ func (x *started) leave() {
 func (x *started) finish() bool {
 	c, w := &x.call, x.call.wk
 	w.begin()
-	if x.overlaps {
-		c.cl.complete(x)
-	}
 	if w.ended(c, 0); x.parts.all != nil {
 		x.takeParts()
+	}
+	if x.overlaps {
+		c.cl.complete(x)
 	}
 	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
 		c.bundle.executed(c, took)

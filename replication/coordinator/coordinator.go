@@ -132,10 +132,11 @@ type Call struct {
 	Anywhere           bool    // it is sent to an owner if this node is none
 	Batch              *Batch  // in which another node has sent it; may be nil
 
-	c      *Coordinator
-	job    exact.Job
-	number uint64 // of the write, for Written
-	beside bool   // the log has no majority
+	c        *Coordinator
+	job      exact.Job
+	number   uint64 // of the write, for Written
+	reserved uint64 // the number that a part must use, or 0
+	beside   bool   // the log has no majority
 }
 
 // Found is a version of a key that a read has found on enough nodes. The zero Found is none.

@@ -68,3 +68,24 @@ func TestElsewhereFollowsEveryWrite(t *testing.T) {
 		})
 	}
 }
+
+// threeParts are three commands.
+type threeParts struct{ written *Written }
+
+func (threeParts) Len() int         { return 3 }
+func (p threeParts) Part(int) *Call { return &Call{Written: p.written} }
+
+// TestPartsKeepTheirPlaces: WAIT asks about the last write of a pipeline, even if an earlier one starts later.
+func TestPartsKeepTheirPlaces(t *testing.T) {
+	var w Written
+	all := &Call{Written: &w, Parts: threeParts{&w}}
+	first := all.enter()
+	w.wrote(acknowledged{number: first + 2, others: 1})
+	w.wrote(acknowledged{number: all.part(1).enter(), others: 2})
+	if w.leave(); w.mu.open != 1 {
+		t.Errorf("%d writes are open, want the part", w.mu.open)
+	}
+	if others, _ := w.Copies(); others != 1 {
+		t.Errorf("the last write has %d copies, want 1", others)
+	}
+}

@@ -41,7 +41,7 @@ func (o *operation) runIn(t task.Tasks) { o.tasks, o.calls = t, task.NewCalls[*w
 // start carries out a command when its keys have their turn. run returns as soon as the outcome is known.
 func (o *operation) start(x *Call, run func() error) {
 	o.c.begin()
-	o.copies.enter(x.Written)
+	o.copies.written, o.copies.number = x.Written, x.enter()
 	o.ticket = new(ticket)
 	if !o.c.turns.take(o.ticket, o.keys, func() { o.carryOut(x, run) }) {
 		o.answer(x, errWaiting)

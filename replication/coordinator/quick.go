@@ -28,7 +28,11 @@ func (x *Call) part(i int) *Call {
 	if x.Parts == nil {
 		return x
 	}
-	return x.Parts.Part(i)
+	p := x.Parts.Part(i)
+	if x.number != 0 {
+		p.reserved = x.number + uint64(i)
+	}
+	return p
 }
 
 // startParts starts a call that has parts.
@@ -54,6 +58,7 @@ type keySet uint32
 func allOf(t *replica.Txn) keySet { return keySet(uint64(1)<<t.Len() - 1) }
 
 func (s keySet) has(i int) bool { return s&(1<<i) != 0 }
+func (s keySet) last() int      { return bits.Len32(uint32(s)) - 1 }
 func (s keySet) len() int       { return bits.OnesCount32(uint32(s)) }
 
 // each yields the keys in ascending order.

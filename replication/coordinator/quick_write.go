@@ -84,7 +84,7 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 		q.recycle()
 		return false
 	}
-	q.x, q.parts, q.written, q.number = x, x.Parts, x.Written, x.Written.enter()
+	q.x, q.parts, q.written, q.number = x, x.Parts, x.Written, x.enter()
 	c.counts.Writes.Add(int64(q.turns.len()))
 	if c.begin(); x.Parts != nil {
 		q.begin()
@@ -282,6 +282,7 @@ func (q *quickWrite) met() bool {
 		return false
 	}
 	if m.answered, m.copies = true, q.copies(); q.made != 0 {
+		q.number += uint64(q.made.last())
 		q.written.wrote(acknowledged{
 			number: q.number, pos: q.records.Pos(), others: m.copies, pending: len(q.owners) - 1 - m.copies, need: q.W,
 		})
@@ -351,6 +352,7 @@ func (q *quickWrite) passOn(i int) {
 		q.c.startLogged(x)
 		q.c.turns.give(&k.ticket)
 	default:
+		x.Txn.TouchNow()
 		w := q.overwrite(x)
 		w.ticket, q.spent = &k.ticket, true
 		w.carryOut(x, w.run)
@@ -363,7 +365,7 @@ func (q *quickWrite) overwrite(x *Call) *overwrite {
 	w := newOverwrite(q.at(x.Txn.KeyAt(0).Slot), ownKeys(x.Txn), x.decide)
 	w.diverts = true
 	if w.copies.written, w.copies.number = q.written, q.number; q.parts != nil {
-		w.copies.enter(q.written)
+		w.copies.number = x.enter()
 	}
 	return w
 }

@@ -47,7 +47,8 @@ func (c *Coordinator) startSeries(x *Call, all Series) {
 		s = &series{c: c}
 	}
 	n := all.Len()
-	s.x, s.pos, s.keys, s.left, s.last, x.number = x, 0, 0, 1+n, nil, x.Written.enter()
+	s.x, s.pos, s.keys, s.left, s.last = x, 0, 0, 1+n, nil
+	x.enter()
 	ended := 1
 	for i := range n {
 		t, step := all.Prepare(i)
@@ -58,7 +59,7 @@ func (c *Coordinator) startSeries(x *Call, all Series) {
 			s.pos, s.keys = max(s.pos, t.Pos()), s.keys+t.Changes()
 		}
 		if all.Tried(i, ok); !ok {
-			c.Start(all.Part(i))
+			c.Start(x.part(i))
 			ended++
 		}
 	}
@@ -103,7 +104,7 @@ func (s *series) done(n int, wrote *tried) {
 	}
 	x, pos, keys := s.x, s.pos, s.keys
 	if s.last != nil {
-		x.Written.wrote(s.c.inLog(s.last.slot, x.number, pos, s.copies))
+		x.Written.wrote(s.c.inLog(s.last.slot, x.number+uint64(s.last.index), pos, s.copies))
 	}
 	s.x = nil
 	s.c.series.Put(s)

@@ -122,15 +122,33 @@ func (w *Written) change(f func()) {
 
 // enter counts a write that starts, and returns its number. Like all methods that operations call, it may be called on
 // nil.
-func (w *Written) enter() (number uint64) {
+func (w *Written) enter() (number uint64) { return w.reserve(1) }
+
+// reserve is enter for a write that takes n numbers. It returns the first one.
+func (w *Written) reserve(n int) (first uint64) {
 	if w == nil {
 		return 0
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.mu.started++
+	first = w.mu.started + 1
+	w.mu.started += uint64(n)
 	w.mu.open++
-	return w.mu.started
+	return first
+}
+
+// enter counts the write of a call, and returns its number. Parts have the numbers of their places in the pipeline,
+// however late they start.
+func (x *Call) enter() uint64 {
+	switch {
+	case x.Parts != nil:
+		x.number = x.Written.reserve(x.Parts.Len())
+		return x.number
+	case x.reserved != 0:
+		x.Written.reserve(0)
+		return x.reserved
+	}
+	return x.Written.enter()
 }
 
 // wrote records that a write is acknowledged.
