@@ -42,7 +42,7 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		return
 	}
 	var r *row
-	database := clientOf(s).database()
+	database, loose := clientOf(s).database(), w.looseKinds(clientOf(s), len(cmds))
 	for i, args := range cmds {
 		a.hints = append(a.hints, hint{})
 		h := &a.hints[i]
@@ -63,8 +63,8 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		} else {
 			replica.SetKey(&h.key, database, name)
 		}
-		if w.srv.coordinator != nil {
-			a.sort(i)
+		if loose != notLoose {
+			a.sort(i, loose)
 		}
 	}
 }

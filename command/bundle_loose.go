@@ -24,18 +24,34 @@ const (
 	exactWrite
 )
 
-// sort sets the kind of command i, which has one key. Plain commands on a key that occurs again run alone, because the
-// later one would have to wait for the bundle.
-func (a *ahead) sort(i int) {
+// looseKinds returns the greatest kind of loose bundles that the next n commands of a client may be.
+func (w *worker) looseKinds(cl *client, n int) looseKind {
+	switch f := &cl.inflight; {
+	case w.srv.coordinator == nil || cl.database() != 0 || cl.tracker.Load() != nil || !w.unobserved():
+		return notLoose
+	case f.unbundled > 0:
+		f.unbundled -= n
+		return notLoose
+	case w.srv.Settings().evicts():
+		return plainRead
+	case !w.srv.coordinator.Logs():
+		return plainWrite
+	}
+	return exactWrite
+}
+
+// sort sets the kind of command i, which has one key, unless that is above most. Plain commands on a key that occurs again
+// run alone, because the later one would have to wait for the bundle.
+func (a *ahead) sort(i int, most looseKind) {
 	h, args := &a.hints[i], a.cmds[i]
 	switch r := h.row; {
-	case h.bundles():
+	case h.bundles() && most == exactWrite:
 		h.loose = exactWrite
 		return
-	case !h.joins || r.has(typed) || h.key.Space != 0:
+	case !h.joins || r.has(typed):
 	case r.has(readonly):
 		h.loose = plainRead
-	case r.isOverwrite(args) && wordBytes(args) <= coordinator.MaxQuick:
+	case most >= plainWrite && r.isOverwrite(args) && wordBytes(args) <= coordinator.MaxQuick:
 		h.loose = plainWrite
 	}
 	for n := i - 1; n >= 0; n-- {
@@ -58,12 +74,7 @@ const unbundledCommands = 1024
 func (w *worker) gatherLoose(c *call) {
 	a, b, f := &w.ahead, &w.bundle, &c.cl.inflight
 	b.loose, b.touch = a.hints[a.next-1].loose, c.touches(c.row)
-	if f.unbundled > 0 {
-		f.unbundled--
-		return
-	}
-	nudges := c.view != nil && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1
-	if nudges || b.loose == exactWrite && !w.srv.coordinator.Logs() {
+	if c.view != nil && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1 { // a member may have to be redirected
 		return
 	}
 	most, size, after := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0, noOverlap
