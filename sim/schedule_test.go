@@ -44,7 +44,7 @@ func TestSchedules(t *testing.T) {
 		calm, counters, lossy, restarts, partitions, standIns, splits, losses, pieces, replacement, collections,
 	} {
 		for _, owners := range []int{3, 5} {
-			if owners == 5 && shortRun < 100 && *seeds == 0 {
+			if shortRun < 100 && *seeds == 0 && (owners == 5 || k.Restarts && k.name != pieces.name) {
 				continue // too slow under the race detector
 			}
 			t.Run(fmt.Sprint(k.name, "/", owners), func(t *testing.T) {

@@ -107,6 +107,9 @@ func TestScripts(t *testing.T) {
 		{"an owner promises by an old decision", replacement, missAChange, Bugs{Logs: exact.Faults{OldDecisions: true}}},
 	} {
 		t.Run(x.fault, func(t *testing.T) {
+			if x.kind.changes && shortRun < 100 && !*plantedToo {
+				t.Skip("too slow under the race detector: -planted has it run")
+			}
 			x.kind.script = x.play
 			o := x.kind.options(1, 3)
 			o.Repeat = fmt.Sprintf("go test ./sim -v -run '%s' -seed 1", t.Name())
