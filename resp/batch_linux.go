@@ -9,9 +9,10 @@ import (
 // batch reads the sockets of a round with one system call, and writes them with another one. It takes only
 // the usual case: short requests, and replies that wait for nothing. It belongs to a runner.
 type batch struct {
-	queue  *uring.Queue // nil if the system has none
-	input  []byte
-	queued []*fdConn
+	queue   *uring.Queue // nil if the system has none
+	input   []byte
+	reading []*socket
+	sending []sender
 }
 
 const (
@@ -42,48 +43,62 @@ func (b *batch) close() {
 }
 
 // receive reads from those of the connections for which that is simple, and sets their arrivals.
-func (b *batch) receive(conns []*fdConn) {
-	if b.queue == nil || len(conns) < batchFrom {
+func (b *batch) receive(guests []*Carried, conns []*fdConn) {
+	if b.queue == nil || len(guests)+len(conns) < batchFrom {
 		return
 	}
 	if b.input == nil {
 		b.input = make([]byte, batchInput)
 	}
 	room := b.input
-	for _, c := range conns[:min(len(conns), mostCalls)] {
-		n := max(2*c.lastRead, leastInput)
-		if c.ready == syscall.EPOLLIN && len(c.s.in) == 0 && c.s.ready() && n <= min(mostInput, len(room)) {
-			c.arrival.bytes, room = room[:n:n], room[n:]
-			b.queue.Receive(c.fd, c.arrival.bytes)
-			b.queued = append(b.queued, c)
+	add := func(s *socket, least int) {
+		n := max(2*s.lastRead, least)
+		if s.ready == syscall.EPOLLIN && n <= min(mostInput, len(room)) && len(b.reading) < mostCalls {
+			s.arrival.bytes, room = room[:n:n], room[n:]
+			b.queue.Receive(s.fd, s.arrival.bytes)
+			b.reading = append(b.reading, s)
 		}
 	}
-	b.run(func(c *fdConn, n int) {
-		a := &c.arrival
+	for _, c := range guests {
+		add(&c.socket, mostInput)
+	}
+	for _, c := range conns {
+		if len(c.s.in) == 0 && c.s.ready() {
+			add(&c.socket, leastInput)
+		}
+	}
+	for i, n := range b.queue.Run() {
+		a := &b.reading[i].arrival
 		a.done, a.bytes, a.errno = n != uring.NotMade, a.bytes[:max(n, 0)], syscall.Errno(max(-n, 0))
-	})
+	}
+	b.reading = emptied(b.reading)
 }
 
-// send writes the replies that the connections could write at once. settle does the rest, and meets the
-// error if a write has failed.
-func (b *batch) send(conns []*fdConn) {
-	if b.queue == nil || len(conns) < batchFrom {
+// sender is a connection whose output a batch can send.
+type sender interface{ sent(n int) }
+
+// send writes the output of guests, and then the replies that clients could write at once. Their settle methods do
+// the rest, and meet the error if a write has failed.
+func (b *batch) send(guests []*Carried, conns []*fdConn) {
+	if b.queue == nil || len(guests)+len(conns) < batchFrom {
 		return
 	}
-	for _, c := range conns[:min(len(conns), mostCalls)] {
-		if replies := c.s.sendable(); len(replies) > 0 {
-			b.queue.Send(c.fd, replies)
-			b.queued = append(b.queued, c)
+	add := func(s sender, fd int, output []byte) {
+		if len(output) > 0 && len(b.sending) < mostCalls {
+			b.queue.Send(fd, output)
+			b.sending = append(b.sending, s)
 		}
 	}
-	b.run(func(c *fdConn, n int) { c.s.sent(max(n, 0)) })
-}
-
-// run makes the queued calls, and calls f with the result of each.
-func (b *batch) run(f func(c *fdConn, n int)) {
-	for i, n := range b.queue.Run() {
-		f(b.queued[i], n)
+	for _, c := range guests {
+		if !c.closed {
+			add(c, c.fd, c.out)
+		}
 	}
-	clear(b.queued)
-	b.queued = b.queued[:0]
+	for _, c := range conns[:min(len(conns), mostCalls)] {
+		add(&c.s, c.fd, c.s.sendable())
+	}
+	for i, n := range b.queue.Run() {
+		b.sending[i].sent(max(n, 0))
+	}
+	b.sending = emptied(b.sending)
 }

@@ -26,6 +26,7 @@ type loop struct {
 	spareBytes int
 	tasks      []task     // the tasks being handled
 	flushing   []*Carried // the guests being flushed
+	written    []*Carried // guests with output of this round
 
 	owner   atomic.Pointer[runner] // the runner that must serve the loop: see crew
 	clients atomic.Int64           // number of connections, including fresh ones
@@ -38,18 +39,23 @@ type loop struct {
 	stop    bool
 }
 
-// fdConn is the transport of a session on a loop.
-type fdConn struct {
-	s      Session
-	l      *loop
+// socket is what a loop knows of any connection.
+type socket struct {
 	fd     int
 	events uint32 // that the loop waits for
 	ready  uint32 // the events of this round
-	posted bool   // it has a turn in this round because of a task
 	pace   interval
 
 	lastRead int // number of bytes
 	arrival  arrival
+}
+
+// fdConn is the transport of a session on a loop.
+type fdConn struct {
+	s Session
+	socket
+	l      *loop
+	posted bool // it has a turn in this round
 }
 
 const idleEvents = unix.EPOLLRDHUP
@@ -69,7 +75,7 @@ func (l *loop) adopt(nc net.Conn) bool {
 	}
 	remote, local, isUnix := endpoints(nc)
 	nc.Close()
-	c := &fdConn{l: l, fd: fd}
+	c := &fdConn{l: l, socket: socket{fd: fd}}
 	l.clients.Add(1)
 	c.s.init(l.srv, c, l.worker, &l.win, remote, local, isUnix)
 	l.mu.Lock()
@@ -108,12 +114,12 @@ func (c *fdConn) drop() {
 func (l *loop) ready(r *runner, ev *unix.EpollEvent, began time.Duration) bool {
 	if c := l.conns[ev.Fd]; c != nil {
 		r.served(&c.pace, began)
-		c.ready, r.turns = ev.Events, append(r.turns, c)
+		c.ready, c.posted, r.turns = ev.Events, true, append(r.turns, c)
 		return true
 	}
 	if c := l.guests[ev.Fd]; c != nil {
 		r.served(&c.pace, began)
-		c.event(ev.Events)
+		c.ready, r.guests = ev.Events, append(r.guests, c)
 		return true
 	}
 	if fd := int(ev.Fd); fd == l.wakeFD || fd == r.wakeFD {
@@ -180,8 +186,6 @@ func (l *loop) collect(r *runner) bool {
 		}
 	}
 	clear(l.tasks)
-	l.flush()
-	r.settle()
 	return !stop
 }
 
@@ -278,14 +282,18 @@ func (c *fdConn) interest(read, write bool) {
 	if write {
 		want |= unix.EPOLLOUT
 	}
-	if want == c.events {
-		return
-	}
-	c.events = want
-	ev := unix.EpollEvent{Events: want, Fd: int32(c.fd)}
-	if err := unix.EpollCtl(c.l.ep, unix.EPOLL_CTL_MOD, c.fd, &ev); err != nil {
+	if c.l.watch(&c.socket, want) != nil {
 		c.s.broken = true
 	}
+}
+
+// watch sets the events of a socket that the loop waits for.
+func (l *loop) watch(s *socket, events uint32) error {
+	if events == s.events {
+		return nil
+	}
+	s.events = events
+	return unix.EpollCtl(l.ep, unix.EPOLL_CTL_MOD, s.fd, &unix.EpollEvent{Events: events, Fd: int32(s.fd)})
 }
 
 func (c *fdConn) ignore() { _ = unix.EpollCtl(c.l.ep, unix.EPOLL_CTL_DEL, c.fd, nil) }

@@ -10,20 +10,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Carried is the connection of a Guest. Only Ready may call Read; any goroutine may call the other
-// methods.
+// Carried is the connection of a Guest. Only Ready may call Read, and only Ready and Flush may call Write. Any
+// goroutine may call the other methods.
 type Carried struct {
+	socket
 	l         *loop
 	g         Guest
 	soon      atomic.Bool // a call of Flush is due
-	pace      interval    // used only by the loop
 	readBytes int         // number of bytes that Read has returned in this round
+	out       []byte      // written, and not sent yet
+	sending   bool        // it is in the loop's list of guests with output
 
-	mu     sync.Mutex // guards the fields below; must not be held during a call that can block
-	fd     int
-	closed bool   // fd is closed
-	events uint32 // the events that the loop waits for
+	mu     sync.Mutex // held while fd is closed or shut down
+	closed bool       // fd is closed
 }
+
+// mostHeld is the number of bytes that a guest may write in a round before they are sent.
+const mostHeld = 64 << 10
 
 // Carry takes a plain connection over from the net package. A loop serves it after Begin. Carry
 // returns nil and leaves the connection unchanged if it is of another kind, or if the loops have
@@ -41,7 +44,7 @@ func (s *Server) Carry(nc net.Conn, g Guest) *Carried {
 		return nil
 	}
 	nc.Close()
-	return &Carried{l: l, g: g, fd: fd, events: unix.EPOLLIN}
+	return &Carried{l: l, g: g, socket: socket{fd: fd, events: unix.EPOLLIN}}
 }
 
 // Begin starts the calls to the guest. It must be called exactly once.
@@ -91,21 +94,23 @@ func (l *loop) beginGuest(c *Carried) {
 	c.flush()
 }
 
-// event handles an epoll event of a guest.
-func (c *Carried) event(ev uint32) {
-	if ev&unix.EPOLLOUT != 0 {
-		c.stopWriteEvents()
-		if err := c.g.Flush(); err != nil {
-			c.leave(err)
-			return
+// event handles the events of this round.
+func (c *Carried) event() {
+	var err error
+	if c.ready&unix.EPOLLOUT != 0 {
+		if err = c.send(); err == nil {
+			err = c.g.Flush()
 		}
 	}
-	if ev&(unix.EPOLLIN|unix.EPOLLHUP|unix.EPOLLERR) != 0 {
-		c.readBytes = 0
-		if err := c.g.Ready(); err != nil {
-			c.leave(err)
-		}
+	c.readBytes = 0
+	// The guest must take all that a batch has read, because epoll does not report it again.
+	for more := c.ready&^unix.EPOLLOUT != 0; more && err == nil; more = c.arrival.done && len(c.arrival.bytes) > 0 {
+		err = c.g.Ready()
 	}
+	if c.arrival = (arrival{}); err != nil {
+		c.leave(err)
+	}
+	c.lastRead = c.readBytes
 }
 
 // flush calls the guest's Flush if Soon was called in this round. It does nothing if the loop does
@@ -150,60 +155,81 @@ func (c *Carried) Soon() {
 }
 
 // Read returns the bytes that have arrived, or syscall.EAGAIN if there are none.
-func (c *Carried) Read(p []byte) (int, error) {
-	if len(p) == 0 {
+func (c *Carried) Read(p []byte) (n int, _ error) {
+	var errno syscall.Errno
+	switch a := &c.arrival; {
+	case len(p) == 0:
 		return 0, nil
+	case a.done:
+		n, errno = copy(p, a.bytes), a.errno
+		if a.bytes = a.bytes[n:]; n > 0 {
+			a.errno = unix.EAGAIN
+		}
+	case c.readBytes >= turnBytes: // other connections get their turn first
+		errno = unix.EAGAIN
+	default:
+		n, errno = rawRead(c.fd, p[:min(len(p), turnBytes)])
 	}
-	if c.readBytes >= turnBytes { // other connections get their turn first
-		return 0, syscall.EAGAIN
-	}
-	n, errno := rawRead(c.fd, p[:min(len(p), turnBytes)])
 	switch {
 	case n > 0:
 		c.readBytes += n
 		return n, nil
-	case n == 0:
+	case errno == 0:
 		return 0, io.EOF
-	case errno == unix.EAGAIN || errno == unix.EINTR:
+	case errno == unix.EINTR:
 		return 0, syscall.EAGAIN
 	}
 	return 0, errno
 }
 
-// Write writes what the socket accepts without blocking. If n < len(p) and err is nil, Flush will
-// be called when the socket accepts more.
+// Write takes as much as it can without blocking. Short output is sent at the end of the round. If n < len(p) and
+// err is nil, Flush will be called when the socket accepts more.
 func (c *Carried) Write(p []byte) (int, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	if c.closed {
 		return 0, net.ErrClosed
 	}
+	if len(c.out)+len(p) <= mostHeld {
+		if c.out = append(c.out, p...); !c.sending {
+			c.sending, c.l.written = true, append(c.l.written, c)
+		}
+		return len(p), nil
+	}
+	if err := c.send(); err != nil || len(c.out) > 0 {
+		return 0, err
+	}
+	return c.write(p)
+}
+
+// send sends what the socket accepts of the output.
+func (c *Carried) send() error {
+	n, err := c.write(c.out)
+	c.sent(n)
+	return err
+}
+
+func (c *Carried) sent(n int) { c.out = c.out[:copy(c.out, c.out[n:])] }
+
+// write writes what the socket accepts. The loop waits until it accepts more, if and only if that was not all.
+func (c *Carried) write(p []byte) (int, error) {
 	n, errno := writeSome(c.fd, p)
-	switch errno {
-	case 0:
-		return n, nil
-	case unix.EAGAIN:
-		return n, c.watch(unix.EPOLLIN | unix.EPOLLOUT)
+	events := uint32(unix.EPOLLIN)
+	switch {
+	case errno == unix.EAGAIN:
+		events |= unix.EPOLLOUT
+	case errno != 0:
+		return n, errno
 	}
-	return n, errno
+	return n, c.l.watch(&c.socket, events)
 }
 
-// stopWriteEvents stops waiting for the socket to accept more.
-func (c *Carried) stopWriteEvents() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.closed {
-		c.l.logError(c.watch(unix.EPOLLIN))
+// settle sends the output that a batch has left.
+func (c *Carried) settle() {
+	if c.sending = false; c.closed || len(c.out) == 0 || c.events&unix.EPOLLOUT != 0 {
+		return
 	}
-}
-
-// watch sets the events to wait for. The caller must hold mu.
-func (c *Carried) watch(events uint32) error {
-	if events == c.events {
-		return nil
+	if err := c.send(); err != nil {
+		c.leave(err)
 	}
-	c.events = events
-	return unix.EpollCtl(c.l.ep, unix.EPOLL_CTL_MOD, c.fd, &unix.EpollEvent{Events: events, Fd: int32(c.fd)})
 }
 
 // Close ends the connection. Gone is called afterwards.

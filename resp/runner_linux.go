@@ -18,6 +18,7 @@ type runner struct {
 	loops   []*loop           // used only by the goroutine
 	nested  []unix.EpollEvent // of a loop besides the first one
 	turns   []*fdConn         // connections that have a turn in this round, each once
+	guests  []*Carried        // those with an event in this round, and later those with output
 	busy    bool              // the last wait returned immediately, because something was ready
 	yielded time.Duration     // when it last called the Go scheduler, as returned by sinceStart
 
@@ -51,18 +52,7 @@ func (r *runner) serve() {
 	r.parking.open()
 	defer r.parking.close()
 	for r.take() {
-		for i := 0; i < len(r.loops); {
-			l := r.loops[i]
-			switch to := l.owner.Load(); {
-			case to != r:
-				r.handOver(i, to)
-			case !l.collect(r):
-				r.remove(i)
-				l.end()
-			default:
-				i++
-			}
-		}
+		r.endRound()
 		if r.began != 0 {
 			r.pause()
 		}
@@ -71,6 +61,26 @@ func (r *runner) serve() {
 		}
 	}
 	r.release()
+}
+
+// endRound handles what was posted to the loops, and sends the output of the round. Then loops can leave.
+func (r *runner) endRound() {
+	var ending []*loop
+	for _, l := range r.loops {
+		if !l.collect(r) {
+			ending = append(ending, l)
+		}
+	}
+	r.settle()
+	for i := len(r.loops) - 1; i >= 0; i-- {
+		switch l := r.loops[i]; {
+		case slices.Contains(ending, l):
+			r.remove(i)
+			l.end()
+		case l.owner.Load() != r:
+			r.handOver(i, l.owner.Load())
+		}
+	}
 }
 
 // pause lets requests arrive for the next round, if that is worthwhile: see gathering.
@@ -127,11 +137,20 @@ func (r *runner) handle(n int) {
 			r.pollNested(l, now)
 		}
 	}
-	r.batch.receive(r.turns)
+	r.batch.receive(r.guests, r.turns)
+	for _, c := range r.guests {
+		c.event()
+	}
+	r.guests = emptied(r.guests)
 	for _, c := range r.turns {
 		c.event(c.ready)
 	}
-	r.settle()
+}
+
+// emptied returns an empty slice in the memory of s, which then refers to nothing.
+func emptied[T any](s []T) []T {
+	clear(s)
+	return s[:0]
 }
 
 func (r *runner) pollNested(l *loop, now time.Duration) {
@@ -143,7 +162,17 @@ func (r *runner) pollNested(l *loop, now time.Duration) {
 // settle ends the turns of a round. Replies are sent only now, so that one Flush of a worker is enough
 // for all of them.
 func (r *runner) settle() {
-	r.batch.send(r.turns)
+	for _, l := range r.loops {
+		l.flush()
+	}
+	for _, l := range r.loops {
+		r.guests, l.written = append(r.guests, l.written...), emptied(l.written)
+	}
+	r.batch.send(r.guests, r.turns)
+	for _, c := range r.guests {
+		c.settle()
+	}
+	r.guests = emptied(r.guests)
 	for i, c := range r.turns {
 		c.posted, r.turns[i] = false, nil
 		c.s.settle()
