@@ -33,15 +33,15 @@ type census struct {
 func verifyShard(s *shard, number int) error {
 	c := census{shard: s, number: number, seen: map[ref]class{}}
 	for place := range uint16(engine.Spaces * slotsPerShard) {
-		if place >= slotsPerShard && s.others[place/slotsPerShard].Load() == nil {
+		if s.rootIfAny(place) == nil {
 			continue
 		}
 		before := c.keys
 		var last *engine.Key
-		if err := c.walk(s.root(place), place, 0, 0, &last); err != nil {
+		if err := c.walk(&s.root(place).link, place, 0, 0, &last); err != nil {
 			return fmt.Errorf("place %d: %w", place, err)
 		}
-		if n := s.len(place).Load(); n != c.keys-before {
+		if n := s.root(place).len.Load(); n != c.keys-before {
 			return fmt.Errorf("place %d has %d keys, but Len is %d", place, c.keys-before, n)
 		}
 	}
@@ -150,7 +150,7 @@ func verifyHeap(h *heap, objects map[ref]class) error {
 	live := 0
 	for i := uint32(1); i < h.slabs; i++ {
 		s := h.slab(i)
-		if s.base == nil {
+		if s.block.mem == nil {
 			continue // not in use
 		}
 		n := uint16(0)

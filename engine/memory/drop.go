@@ -61,10 +61,10 @@ func (d *dropper) detach() bool {
 			return false
 		}
 	}
-	root := s.root(place)
+	root := &s.root(place).link
 	d.pending = append(d.pending, *root)
 	*root = link{}
-	s.keys -= s.len(place).Swap(0)
+	s.keys -= s.root(place).len.Swap(0)
 	if d.watcher != nil {
 		d.watcher.Detached()
 	}

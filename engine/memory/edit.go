@@ -28,7 +28,7 @@ func (s *shard) edit(r ref, ch *engine.Change) {
 		b := s.heap.slab(r.slab())
 		size := roundUp(at+uvarintLen(n)+n, s.heap.arena.page)
 		s.heap.held.Add(int64(size) - int64(b.size))
-		b.size = uint32(size)
+		b.size, s.heap.area(r).size = uint32(size), uint32(size)
 		s.heap.arena.touch(&b.block, int(b.size))
 		e = s.heap.entry(r)
 		binary.PutUvarint(e[at:], uint64(n))

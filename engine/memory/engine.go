@@ -62,7 +62,7 @@ func (e *Engine) TryScan(sc *engine.Scan) bool {
 	s := &e.shards[shardOf(sc.Slot)]
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.scan(s.root(placeOf(sc.Slot, sc.Space)), 0, sc.From, sc)
+	s.scan(&s.root(placeOf(sc.Slot, sc.Space)).link, 0, sc.From, sc)
 	return true
 }
 
@@ -80,12 +80,8 @@ func (e *Engine) Flush() error { return e.check() }
 
 // Len returns the number of entries of a slot in a space.
 func (e *Engine) Len(slot uint16, space uint8) int64 {
-	s := &e.shards[shardOf(slot)]
-	if space == 0 {
-		return s.lens[slot/shards].Load()
-	}
-	if o := s.others[space].Load(); o != nil {
-		return o.lens[slot/shards].Load()
+	if r := e.shards[shardOf(slot)].rootIfAny(placeOf(slot, space)); r != nil {
+		return r.len.Load()
 	}
 	return 0
 }

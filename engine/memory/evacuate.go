@@ -125,7 +125,7 @@ func (s *shard) owner(r ref, c class) location {
 		return location{}
 	}
 	hash := e.hash()
-	l, bits := s.root(e.place()), uint(0)
+	l, bits := &s.root(e.place()).link, uint(0)
 	for l.ref != r && l.isNode() {
 		l = &s.heap.node(l.ref)[branch(hash, bits)]
 		bits += fanBits

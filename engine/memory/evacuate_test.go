@@ -116,7 +116,7 @@ func TestEverythingMoves(t *testing.T) {
 		h := &e.shards[i].heap
 		for last, j := h.slabs, uint32(1); j < last; j++ {
 			s := h.slab(j)
-			if s.base == nil || s.next == 0 {
+			if s.block.mem == nil || s.next == 0 {
 				continue
 			}
 			c := s.class

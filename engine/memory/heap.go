@@ -43,6 +43,7 @@ type heap struct {
 	arena   *arena
 	held    atomic.Int64 // bytes of the live objects; it may be read without the lock
 	pages   []*slabPage  // slab i is pages[i/slabsToPage][i%slabsToPage]
+	areas   []*areaPage  // likewise
 	slabs   uint32       // number of slabs ever used, plus 1, because slab 0 is never used
 	unused  uint32       // ring of slab numbers that can be reused, or 0
 	classes [classes]classState
@@ -55,6 +56,10 @@ const slabsToPage = 16
 
 type slabPage [slabsToPage]slab
 
+const areasToPage = 128
+
+type areaPage [areasToPage]area
+
 // classState is the state of a class.
 type classState struct {
 	room     uint32 // ring of slabs with room, or 0
@@ -66,10 +71,12 @@ type classState struct {
 
 func (h *heap) slab(i uint32) *slab { return &h.pages[i/slabsToPage][i%slabsToPage] }
 
+func (h *heap) area(r ref) *area { return &h.areas[r.slab()/areasToPage][r.slab()%areasToPage] }
+
 // bytes returns the memory of object r.
 func (h *heap) bytes(r ref) []byte {
-	s := h.slab(r.slab())
-	return unsafe.Slice((*byte)(s.object(r.index())), s.size)
+	a := h.area(r)
+	return unsafe.Slice((*byte)(a.object(r.index())), a.size)
 }
 
 func (h *heap) entry(r ref) entry { return entry(h.bytes(r)) }
@@ -88,15 +95,15 @@ func (h *heap) cells(r ref, n int) table {
 	return unsafe.Slice((*cell)(h.pointer(r)), n)
 }
 
-func (h *heap) pointer(r ref) unsafe.Pointer { return h.slab(r.slab()).object(r.index()) }
+func (h *heap) pointer(r ref) unsafe.Pointer { return h.area(r).object(r.index()) }
 
 // fits reports whether an entry of n bytes would get an object of the same size as r.
 func (h *heap) fits(r ref, n int) bool {
-	s := h.slab(r.slab())
-	if s.class == bigClass {
-		return roundUp(n, h.arena.page) == int(s.size)
+	size := int(h.area(r).size)
+	if c := entryClass(n); c != bigClass {
+		return c.bytes() == size
 	}
-	return entryClass(n) == s.class
+	return roundUp(n, h.arena.page) == size
 }
 
 // newEntry allocates an entry of n bytes.
@@ -219,12 +226,17 @@ func (h *heap) addSlab(c class, size, span int) (uint32, error) {
 			h.pages = append(h.pages, new(slabPage))
 			h.arena.charge(int(unsafe.Sizeof(slabPage{})))
 		}
+		if int(i/areasToPage) == len(h.areas) {
+			h.areas = append(h.areas, new(areaPage))
+			h.arena.charge(int(unsafe.Sizeof(areaPage{})))
+		}
 	} else {
 		h.removeFromRing(&h.unused, i)
 	}
 	s := h.slab(i)
 	had := cap(s.free)
 	s.init(c, size, b)
+	*h.area(newRef(i, 0)) = area{unsafe.Pointer(unsafe.SliceData(b.mem)), s.size}
 	h.arena.charge((cap(s.free) - had) * 8)
 	if c != bigClass {
 		h.addToRing(&h.classes[c].room, i)
@@ -244,7 +256,7 @@ func (h *heap) dropSlab(i uint32) {
 		state.emptying = 0
 	}
 	h.arena.put(s.block)
-	s.block, s.base = block{}, nil
+	s.block, *h.area(newRef(i, 0)) = block{}, area{}
 	h.addToRing(&h.unused, i)
 }
 

@@ -79,7 +79,7 @@ func (s *shard) find(k *engine.Key) location {
 
 // leaf finds the table for a hash.
 func (s *shard) leaf(place uint16, hash uint64) location {
-	l, bits := s.root(place), uint(0)
+	l, bits := &s.root(place).link, uint(0)
 	for l.isNode() {
 		l = &s.heap.node(l.ref)[branch(hash, bits)]
 		bits += fanBits
@@ -260,7 +260,7 @@ func (s *shard) unbuild(l *link) {
 func (s *shard) merge(place uint16, hash uint64) {
 	for {
 		var last *link
-		l, bits := s.root(place), uint(0)
+		l, bits := &s.root(place).link, uint(0)
 		for l.isNode() {
 			last = l
 			l = &s.heap.node(l.ref)[branch(hash, bits)]

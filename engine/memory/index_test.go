@@ -68,8 +68,8 @@ func TestWorkIsBounded(t *testing.T) {
 			if worst > bound {
 				t.Errorf("one operation took %d steps, want at most %d", worst, bound)
 			}
-			if s.roots[0] != (link{}) || e.Len(3, 0) != 0 {
-				t.Errorf("the slot's root is %+v", s.roots[0])
+			if s.roots[0].link != (link{}) || e.Len(3, 0) != 0 {
+				t.Errorf("the slot's root is %+v", s.roots[0].link)
 			}
 			if used := inUse(e); used > full/8 {
 				t.Errorf("%d bytes are in use without keys, %d were with %d keys", used, full, keys)

@@ -56,6 +56,11 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
 	var all [fetchKeys]prefetch.Lines
 	for some := range slices.Chunk(keys, fetchKeys) {
+		for i := range some {
+			k := &some[i]
+			all[i] = prefetch.Of(e.shards[shardOf(k.Slot)].rootIfAny(placeOf(k.Slot, k.Space)))
+		}
+		prefetch.Load(all[:len(some)])
 		for _, entries := range [...]bool{false, true} {
 			for i := range some {
 				k := &some[i]
@@ -82,15 +87,19 @@ func (s *shard) linesOf(k *engine.Key, entry bool, n int) prefetch.Lines {
 		return prefetch.Lines{}
 	}
 	if !entry {
-		// A cell is often a few places from its home.
-		return prefetch.Lines{First: unsafe.Pointer(&t[t.home(hash)]), Bytes: cacheLine / 2}
+		// A cell is often a few places from its home. In a small table, which has few homes, it is further.
+		cells := spill / 4
+		if len(t) <= 8*spill {
+			cells = min(int(at.link.n), spill)
+		}
+		return prefetch.Lines{First: unsafe.Pointer(&t[t.home(hash)]), Bytes: cells * cellBytes}
 	}
 	lo, hi := t.run(hash)
 	if lo == hi {
 		return prefetch.Lines{}
 	}
 	r := t[lo].ref()
-	b := s.heap.slab(r.slab())
+	b := s.heap.area(r)
 	if int(b.size) > n*cacheLine {
 		return prefetch.Lines{First: b.object(r.index()), Bytes: fetchLines * cacheLine}
 	}

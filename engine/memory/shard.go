@@ -29,11 +29,14 @@ func slotAt(shard int, place uint16) (slot uint16, space uint8) {
 	return place%slotsPerShard*shards + uint16(shard), uint8(place / slotsPerShard)
 }
 
-// slots has the roots of the indexes of a space's slots in a shard, and the numbers of their entries.
-type slots struct {
-	roots [slotsPerShard]link
-	lens  [slotsPerShard]atomic.Int64
+// root is the start of the index of a slot and space, and the number of its entries.
+type root struct {
+	link
+	len atomic.Int64
 }
+
+// pair has the roots of two neighbouring spaces in a shard. Those of a slot share a cache line.
+type pair [slotsPerShard][2]root
 
 // shard holds the entries of every 16th slot.
 type shard struct {
@@ -43,35 +46,32 @@ type shard struct {
 	live    int64
 	keys    int64
 	heap    heap
-	scratch []cell                               // cells of a table that is being rebuilt
-	marked  []engine.Key                         // of started transactions: see started.go
-	slots                                        // of space 0
-	others  [engine.Spaces]atomic.Pointer[slots] // of the other spaces, from their first use on
+	scratch []cell                                        // cells of a table that is being rebuilt
+	marked  []engine.Key                                  // of started transactions: see started.go
+	roots   [slotsPerShard]root                           // of space 0
+	others  [(engine.Spaces + 1) / 2]atomic.Pointer[pair] // of the other spaces, from their first use on
 }
 
-// root returns the root of the index of a place.
-func (s *shard) root(place uint16) *link {
+// rootIfAny returns the root of a place, or nil if its space was never used. It needs no lock.
+func (s *shard) rootIfAny(place uint16) *root {
 	if place < slotsPerShard {
 		return &s.roots[place]
 	}
-	return &s.other(place).roots[place%slotsPerShard]
+	space := place / slotsPerShard
+	if p := s.others[space/2].Load(); p != nil {
+		return &p[place%slotsPerShard][space%2]
+	}
+	return nil
 }
 
-// len returns the number of entries of a place.
-func (s *shard) len(place uint16) *atomic.Int64 {
-	if place < slotsPerShard {
-		return &s.lens[place]
+// root returns the root of a place. The caller must hold mu.
+func (s *shard) root(place uint16) *root {
+	r := s.rootIfAny(place)
+	if r == nil {
+		s.others[place/slotsPerShard/2].Store(new(pair))
+		r = s.rootIfAny(place)
 	}
-	return &s.other(place).lens[place%slotsPerShard]
-}
-
-// other returns the slots of a space other than 0. The caller must hold mu.
-func (s *shard) other(place uint16) *slots {
-	p := &s.others[place/slotsPerShard]
-	if p.Load() == nil {
-		p.Store(new(slots))
-	}
-	return p.Load()
+	return r
 }
 
 // read sets to to the entry at a location, and touches it unless touch is nil.
@@ -94,7 +94,7 @@ func (s *shard) size(at location) int {
 	if at.ref == 0 {
 		return 0
 	}
-	return int(s.heap.slab(at.ref.slab()).size)
+	return int(s.heap.area(at.ref).size)
 }
 
 // apply applies one change to a key. find must have returned at just before. After an error nothing
@@ -164,7 +164,7 @@ func (s *shard) add(at location, k *engine.Key, r ref) error {
 	}
 	s.keys++
 	s.live += s.heap.entry(r).live()
-	s.len(placeOf(k.Slot, k.Space)).Add(1)
+	s.root(placeOf(k.Slot, k.Space)).len.Add(1)
 	return nil
 }
 
@@ -173,7 +173,7 @@ func (s *shard) delete(at location, k *engine.Key) {
 	s.keys--
 	s.live -= s.heap.entry(at.ref).live()
 	place := placeOf(k.Slot, k.Space)
-	s.len(place).Add(-1)
+	s.root(place).len.Add(-1)
 	s.remove(at, place, k.Hash)
 	s.heap.free(at.ref)
 }

@@ -9,8 +9,7 @@ import (
 // of them are free. So evacuation can find the live ones, and freeing an object touches no cold
 // memory.
 type slab struct {
-	base   unsafe.Pointer // start of block.mem
-	size   uint32         // bytes of an object
+	size   uint32 // bytes of an object
 	class  class
 	live   uint16 // objects in use; like carved and cap, at most maxIndex
 	carved uint16 // objects ever used: the first ones
@@ -20,7 +19,15 @@ type slab struct {
 	next   uint32
 	free   []uint64 // bit i is set: object i is free
 	block  block
-} // bit i is set if object i is free
+}
+
+// area is the part of a slab that a look-up needs. Areas are kept apart from slabs, so that they take few cache lines.
+type area struct {
+	base unsafe.Pointer // start of block.mem
+	size uint32
+}
+
+func (a *area) object(i int) unsafe.Pointer { return unsafe.Add(a.base, i*int(a.size)) }
 
 // init makes s an empty slab. It reuses the bitmap of the slab's previous use.
 func (s *slab) init(c class, size int, b block) {
@@ -41,13 +48,8 @@ func (s *slab) init(c class, size int, b block) {
 		free[words-1] = 1<<(n%64) - 1
 	}
 	*s = slab{
-		base: unsafe.Pointer(unsafe.SliceData(b.mem)), size: uint32(size),
-		class: c, cap: uint16(n), free: free, block: b,
+		size: uint32(size), class: c, cap: uint16(n), free: free, block: b,
 	}
-}
-
-func (s *slab) object(i int) unsafe.Pointer {
-	return unsafe.Add(s.base, i*int(s.size))
 }
 
 func (s *slab) full() bool { return s.live == s.cap }

@@ -90,9 +90,13 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 	e.lock(t.Locks.Held)
 	defer e.release(t)
 	size, cold := 0, len(t.Keys) > 2 && e.UsedBytes() > cachedBytes
+	lines := fetchLines
+	if t.Mode == engine.Write {
+		lines = wholeLines
+	}
 	for i := range t.Keys {
 		if cold && i%fetchKeys == 0 {
-			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Locks.Held, fetchLines)
+			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Locks.Held, lines)
 		}
 		k := &t.Keys[i]
 		s := &e.shards[shardOf(k.Slot)]
