@@ -73,7 +73,8 @@ type Logged struct {
 	due     [engine.Slots]atomic.Int64 // see TakeDue
 	claims  atomic.Int64
 	garbage atomic.Int64 // removed collections that still have pages
-	pool    sync.Pool    // of *applier
+
+	appliers, settlers, plainRuns sync.Pool // of *applier, *settler and *plainRun
 }
 
 // OpenLogged adds the logged part to a replicated store that nobody uses yet. A claim is removed after life.
@@ -139,19 +140,32 @@ func (l *Logged) Prefetch(keys []engine.Key) {
 
 // prefetchPlain is Prefetch for plain keys that may be logged.
 func (l *Logged) prefetchPlain(keys []engine.Key) {
-	var few [prefetch.Items]engine.Key
+	var few *[prefetch.Items]engine.Key
 	for some := range slices.Chunk(keys, len(few)) {
-		logged := few[:0]
-		for _, k := range some {
-			if k.Space == 0 && l.Used(k.Slot) {
-				k.Space = loggedSpace
-				logged = append(logged, k)
+		n := 0
+		for i := range some {
+			if k := &some[i]; k.Space == 0 && l.Used(k.Slot) {
+				if few == nil {
+					few = spareKeys.Get().(*[prefetch.Items]engine.Key)
+				}
+				few[n], n = besideKey(k, loggedSpace), n+1
 			}
 		}
-		if len(logged) > 0 {
-			l.Prefetch(logged)
+		if n > 0 {
+			l.Prefetch(few[:n])
+			clear(few[:n])
 		}
 	}
+	if few != nil {
+		spareKeys.Put(few)
+	}
+}
+
+var spareKeys = sync.Pool{New: func() any { return new([prefetch.Items]engine.Key) }}
+
+// besideKey returns the key with the name and slot of k in another space.
+func besideKey(k *engine.Key, space uint8) engine.Key {
+	return engine.Key{Slot: k.Slot, Space: space, Hash: k.Hash, Name: k.Name}
 }
 
 // KeepsStates reports whether the states of the slots are stored. Nobody needs that if the entries end with the process.
@@ -216,12 +230,12 @@ func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
 }
 
 // holds reports whether a plain key is logged here. ok has the meaning that it has in engine.Txn.More.
-func (l *Logged) holds(e *engine.Txn, k engine.Key) (yes, ok bool) {
+func (l *Logged) holds(e *engine.Txn, k *engine.Key) (yes, ok bool) {
 	if !l.used[k.Slot].Load() {
 		return false, true
 	}
-	for _, k.Space = range [...]uint8{loggedSpace, claimSpace} {
-		if x, ok := e.Peek(k); !ok || x.Found {
+	for _, space := range [...]uint8{loggedSpace, claimSpace} {
+		if x, ok := e.Peek(besideKey(k, space)); !ok || x.Found {
 			return ok, ok
 		}
 	}

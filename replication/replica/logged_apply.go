@@ -26,7 +26,7 @@ type Applier interface{ Applied(Applied) }
 // Apply stores the changes of a slot that a leader has sent, and the state that follows, in one transaction. The zero
 // state is stored by removing the previous one. changes must not change until the end.
 func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done Applier) {
-	a, _ := l.pool.Get().(*applier)
+	a, _ := l.appliers.Get().(*applier)
 	if a == nil {
 		a = &applier{l: l}
 		a.eng.Step = a
@@ -37,7 +37,7 @@ func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done
 		l.used[slot].Store(true)
 	}
 	if err != nil || len(a.eng.Keys) == 0 {
-		a.result = Applied{Err: err, Covered: err == nil}
+		a.result = Applied{Err: err}
 		a.end()
 		return
 	}
@@ -62,6 +62,7 @@ type applier struct {
 	values  []byte // memory for edited values
 	tallies []tally
 	rests   []rest
+	moving  bool // a change so far is a moving claim
 	result  Applied
 }
 
@@ -103,7 +104,8 @@ func inLogOf(slot uint16, space uint8) bool {
 
 // Decide implements engine.Step.
 func (a *applier) Decide(e *engine.Txn) {
-	a.values, a.rests, a.result = a.values[:0], a.rests[:0], Applied{Covered: true}
+	a.values, a.rests, a.result = a.values[:0], a.rests[:0], Applied{}
+	a.moving = false
 	for i := range a.changes {
 		if !a.change(e, i) {
 			clear(e.New)
@@ -146,7 +148,7 @@ func (a *applier) change(e *engine.Txn, i int) (ok bool) {
 		return false
 	case claim.Moving:
 		covered, ok := covers(e, e.Keys[i], &claim)
-		a.result.Covered = a.result.Covered && covered
+		a.result.Covered, a.moving = covered && (a.result.Covered || !a.moving), true
 		return ok
 	case !claim.Rest.IsZero() && a.l.trusts(c.Meta, a.l.store.clock.Milli()): // an old record could undo a reaping
 		a.rests = append(a.rests, restOf(e.Keys[i], claim.Rest))
@@ -232,7 +234,7 @@ func (a *applier) end() {
 		clear(a.eng.Old)
 		clear(a.eng.New)
 		a.done = nil
-		a.l.pool.Put(a)
+		a.l.appliers.Put(a)
 	}
 	done.Applied(result)
 }
@@ -257,27 +259,40 @@ func clone(w record.Versioned) record.Versioned {
 	return w
 }
 
-// plainStep is a RecordStep of two functions.
-type plainStep struct {
-	decide func(*Records)
-	done   func(error)
+// plainRun is a transaction on plain records whose step is two functions. It is reused.
+type plainRun struct {
+	l       *Logged
+	records Records
+	decide  func(*Records)
+	done    func(error)
 }
 
-func (s plainStep) Decide(r *Records) { s.decide(r) }
-func (s plainStep) Done(r *Records)   { s.done(r.Err()) }
+func (p *plainRun) Decide(r *Records) { p.decide(r) }
+
+func (p *plainRun) Done(r *Records) {
+	done, err := p.done, r.Err()
+	r.Trim()
+	p.decide, p.done = nil, nil
+	p.l.plainRuns.Put(p)
+	done(err)
+}
 
 // records runs a transaction on plain records. Its changes are not reported.
-func (l *Logged) records(mode engine.Mode, keys []engine.Key, step plainStep) {
-	r := new(Records)
-	r.Reset(l.plain, mode, step)
-	r.inside, r.Origin = true, unreported
+func (l *Logged) records(mode engine.Mode, keys []engine.Key, decide func(*Records), done func(error)) {
+	p, _ := l.plainRuns.Get().(*plainRun)
+	if p == nil {
+		p = &plainRun{l: l}
+	}
+	r := &p.records
+	r.Reset(l.plain, mode, p)
+	p.decide, p.done, r.inside, r.Origin = decide, done, true, unreported
 	for _, k := range keys {
 		r.Key(k)
 	}
 	if l.plain.TryRecords(r) {
-		step.Done(r)
+		p.Done(r)
 	} else {
-		l.plain.StartRecords(r, step)
+		l.plain.StartRecords(r, p)
 	}
 }
 
@@ -287,7 +302,7 @@ func (l *Logged) merge(rests []rest, done func()) {
 	for i := range rests {
 		keys[i] = rests[i].key
 	}
-	l.records(Write, keys, plainStep{func(r *Records) {
+	l.records(Write, keys, func(r *Records) {
 		for i := range rests {
 			switch old, err := r.Versioned(i); {
 			case err != nil:
@@ -297,5 +312,5 @@ func (l *Logged) merge(rests []rest, done func()) {
 				r.Put(i, &merged)
 			}
 		}
-	}, func(error) { done() }})
+	}, func(error) { done() })
 }

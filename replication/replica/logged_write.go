@@ -152,8 +152,7 @@ func (l *Logged) peek(e *engine.Txn, k engine.Key, space uint8) (_ engine.Entry,
 	if l.store.eng.Len(k.Slot, space) == 0 {
 		return engine.Entry{}, true
 	}
-	k.Space = space
-	return e.Peek(k)
+	return e.Peek(besideKey(&k, space))
 }
 
 // beside returns the plain record of a logged key if it shows a value, or else nil.
@@ -308,7 +307,7 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 			}
 		}
 	}
-	l.records(Read, keys, plainStep{func(r *Records) {
+	l.records(Read, keys, func(r *Records) {
 		for i := range all {
 			if w, err := r.Versioned(i); err == nil {
 				all[i].Plain = clone(*w)
@@ -320,7 +319,7 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 			return
 		}
 		l.run(Read, values, inLog, func(_ engine.Position, err error) { done(all, err) })
-	}})
+	})
 }
 
 // AppendClaim appends the change that stores a claim, for Apply.
@@ -332,7 +331,12 @@ func AppendClaim(b []byte, k engine.Key, c *slotlog.Claim, now int64) []byte {
 // Settle runs the write that settles moving claims. A key without a new value is deleted if its version is replaced.
 func (l *Logged) Settle(keys []engine.Key, claims []slotlog.Claim, replaced uint64, j *Journal,
 	done func(engine.Position, error)) {
-	t, step := new(Txn), &settler{claims, replaced, done}
+	step, _ := l.settlers.Get().(*settler)
+	if step == nil {
+		step = &settler{l: l}
+	}
+	t := &step.txn
+	step.claims, step.replaced, step.done = claims, replaced, done
 	t.Reset(l.plain, Write, l.store.clock.Milli(), step)
 	for _, k := range keys {
 		t.Key(k)
@@ -342,8 +346,10 @@ func (l *Logged) Settle(keys []engine.Key, claims []slotlog.Claim, replaced uint
 	l.Run(t, step)
 }
 
-// settler is the step of Settle.
+// settler is the step of Settle. It is reused.
 type settler struct {
+	l        *Logged
+	txn      Txn
 	claims   []slotlog.Claim
 	replaced uint64
 	done     func(engine.Position, error)
@@ -364,7 +370,13 @@ func (s *settler) Decide(t *Txn) {
 }
 
 // Done implements Step.
-func (s *settler) Done(t *Txn) { s.done(t.Pos(), t.Err()) }
+func (s *settler) Done(t *Txn) {
+	done, pos, err := s.done, t.Pos(), t.Err()
+	t.Trim()
+	s.claims, s.done, t.journal = nil, nil, nil
+	s.l.settlers.Put(s)
+	done(pos, err)
+}
 
 // Remove runs the write that removes entries that are due and are no keys: claims, and pages of removed collections.
 func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position, error)) {

@@ -148,7 +148,7 @@ func (r *Records) Decide(e *engine.Txn) {
 		}
 		if l := r.store.logged; l != nil && !r.inside {
 			var ok bool
-			if x.logged, ok = l.holds(e, e.Keys[i]); !ok {
+			if x.logged, ok = l.holds(e, &e.Keys[i]); !ok {
 				return
 			}
 		}

@@ -58,7 +58,7 @@ func (r *Reader) Request(to *Request) {
 type Answer struct {
 	Status  Status
 	State        // after the request
-	Covered bool // the moving claims of the write have seen all plain writes that the owner has of their keys
+	Covered bool // the write has moving claims, and these have seen all plain writes that the owner has of their keys
 	Current bool // the owner's plain records count for reads
 	Body    []byte
 }
