@@ -11,6 +11,7 @@ var ErrFormat = errors.New("slotlog: malformed data")
 // Reader decodes the parts of a message. After the first mistake all methods return zero, and End returns an error.
 type Reader struct {
 	b   []byte
+	at  int // bytes of b that were read
 	bad bool
 }
 
@@ -18,7 +19,7 @@ type Reader struct {
 func NewReader(b []byte) Reader { return Reader{b: b} }
 
 // More reports whether bytes are left.
-func (r *Reader) More() bool { return len(r.b) > 0 }
+func (r *Reader) More() bool { return r.at < len(r.b) }
 
 // End returns an error if there was a mistake, or if bytes are left.
 func (r *Reader) End() error {
@@ -36,17 +37,20 @@ func (r *Reader) Err() error {
 	return nil
 }
 
-func (r *Reader) fail() { r.b, r.bad = nil, true }
+func (r *Reader) fail() { r.at, r.bad = len(r.b), true }
 
 // Number reads a uvarint.
 func (r *Reader) Number() uint64 {
-	n, size := binary.Uvarint(r.b)
-	if size <= 0 {
-		r.fail()
-		return 0
+	b, n := r.b[r.at:], uint64(0)
+	for i, c := range b[:min(len(b), binary.MaxVarintLen64)] {
+		n |= uint64(c&0x7f) << (7 * uint(i) & 63)
+		if c < 0x80 && (i < binary.MaxVarintLen64-1 || c <= 1) {
+			r.at += i + 1
+			return n
+		}
 	}
-	r.b = r.b[size:]
-	return n
+	r.fail()
+	return 0
 }
 
 // Below reads a uvarint that must be below a limit.
@@ -60,19 +64,19 @@ func (r *Reader) Below(limit int) int {
 }
 
 // Count reads the number of the following items, none of which is empty.
-func (r *Reader) Count() int { return r.Below(len(r.b)) }
+func (r *Reader) Count() int { return r.Below(len(r.b) - r.at) }
 
 // Bytes reads a length and so many bytes.
 func (r *Reader) Bytes() []byte { return r.take(r.Count()) }
 
 func (r *Reader) take(n int) []byte {
-	if len(r.b) < n {
+	from := r.at
+	if len(r.b)-from < n {
 		r.fail()
 		return nil
 	}
-	b := r.b[:n:n]
-	r.b = r.b[n:]
-	return b
+	r.at += n
+	return r.b[from:r.at:r.at]
 }
 
 // Fixed reads a little-endian number of 8 bytes.
