@@ -63,7 +63,7 @@ func (w *worker) prefetchSpare(n int) {
 	for i, s := range some {
 		lines[2*i], lines[2*i+1] = prefetch.Of(s.x), prefetch.Of(s.txn)
 	}
-	prefetch.Load(lines[:2*len(some)])
+	prefetch.ForWriting(lines[:2*len(some)])
 }
 
 // Bounds for the memory that is kept for reuse: commands of a worker, bytes of a command's

@@ -6,3 +6,8 @@ package prefetch
 //
 //go:noescape
 func Load(all []Lines)
+
+// ForWriting is Load for memory that will be changed. It also takes the lines from the caches of other cores.
+//
+//go:noescape
+func ForWriting(all []Lines)

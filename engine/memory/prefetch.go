@@ -28,9 +28,9 @@ const (
 
 // Prefetch loads the memory that a look-up of the keys will read. The keys need not exist, and may
 // change before they are looked up.
-func (e *Engine) Prefetch(keys []engine.Key, _ engine.Mode) {
+func (e *Engine) Prefetch(keys []engine.Key, mode engine.Mode) {
 	if !e.closed.Load() && e.UsedBytes() > cachedBytes {
-		e.fetch(keys, 0, fetchLines)
+		e.fetch(keys, mode, 0, fetchLines)
 	}
 }
 
@@ -39,7 +39,7 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 	if !e.take(t, shardsOf(keys)) {
 		return false
 	}
-	e.fetch(keys, t.Locks.Held, wholeLines)
+	e.fetch(keys, t.Mode, t.Locks.Held, wholeLines)
 	for i := range keys {
 		if !e.shards[shardOf(keys[i].Slot)].entry(t, &keys[i], nil, &to[i]) {
 			return false
@@ -53,7 +53,7 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 // The other locks are held only to compute the addresses. The memory there may change before it is fetched,
 // which does no harm because nothing is read. Taking a lock makes the processor wait, so all loads start
 // after the last one.
-func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
+func (e *Engine) fetch(keys []engine.Key, mode engine.Mode, held uint64, n int) {
 	var all [fetchKeys]prefetch.Lines
 	for some := range slices.Chunk(keys, fetchKeys) {
 		for i := range some {
@@ -73,7 +73,11 @@ func (e *Engine) fetch(keys []engine.Key, held uint64, n int) {
 					s.mu.Unlock()
 				}
 			}
-			prefetch.Load(all[:len(some)])
+			if entries && mode != engine.Read {
+				prefetch.ForWriting(all[:len(some)])
+			} else {
+				prefetch.Load(all[:len(some)])
+			}
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 	}
 	for i := range t.Keys {
 		if cold && i%fetchKeys == 0 {
-			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Locks.Held, lines)
+			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Mode, t.Locks.Held, lines)
 		}
 		k := &t.Keys[i]
 		s := &e.shards[shardOf(k.Slot)]

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -51,6 +52,9 @@ func (c *Coordinator) startSeries(x *Call, all Series) {
 	x.enter()
 	ended := 1
 	for i := range n {
+		if i+1 < n {
+			prefetch.ForWriting([]prefetch.Lines{prefetch.Of(&s.jobs[i+1])})
+		}
 		t, step := all.Prepare(i)
 		j := &s.jobs[i]
 		j.of, j.index, j.slot = s, i, t.KeyAt(0).Slot

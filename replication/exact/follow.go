@@ -81,7 +81,7 @@ func (d *delivery) prefetch(items []item) {
 			}
 		}
 	}
-	prefetch.Load(slots[:len(items)])
+	prefetch.ForWriting(slots[:len(items)])
 	d.l.logged.Prefetch(keys)
 	clear(keys)
 }

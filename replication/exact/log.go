@@ -347,13 +347,13 @@ func (l *Log) Prefetch(keys []engine.Key) {
 	for i := range keys {
 		lines[i] = prefetch.Of(l.slotIfAny(keys[i].Slot))
 	}
-	prefetch.Load(lines[:len(keys)])
+	prefetch.ForWriting(lines[:len(keys)])
 	for i := range keys {
 		if s := l.slotIfAny(keys[i].Slot); s != nil {
 			lines[i] = prefetch.Of(s.likely.Load())
 		}
 	}
-	prefetch.Load(lines[:len(keys)])
+	prefetch.ForWriting(lines[:len(keys)])
 }
 
 // tickLoop keeps the directory up to date, and ends what has waited for too long.

@@ -200,7 +200,7 @@ func prefetchWaiters(some []waiter) {
 	for i, w := range some {
 		lines[3*i], lines[3*i+1], lines[3*i+2] = prefetch.Of(w.slot), prefetch.Of(w.lead), prefetch.Of(w.job)
 	}
-	prefetch.Load(lines[:3*len(some)])
+	prefetch.ForWriting(lines[:3*len(some)])
 }
 
 // release reuses the parcel when the transport does not need it any more.

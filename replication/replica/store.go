@@ -235,7 +235,7 @@ func (s *Store) prefetchCounters(keys []engine.Key) {
 		for i := range some {
 			lines[i] = prefetch.Of(s.countersOf(&some[i]))
 		}
-		prefetch.Load(lines[:len(some)])
+		prefetch.ForWriting(lines[:len(some)])
 	}
 }
 
