@@ -204,18 +204,18 @@ func (e *Engine) applyMany(t *engine.Txn, large []ref) error {
 // needs none. If it fails, it has freed the object.
 func (e *Engine) stageOne(t *engine.Txn, i int, large []ref) (r ref, err error) {
 	k, ch := &t.Keys[i], &t.New[i]
-	if ch.Action == engine.Keep {
+	if ch.Action != engine.Put {
 		return 0, nil
 	}
 	s := &e.shards[shardOf(k.Slot)]
-	if ch.Action == engine.Put && s.inPlace(ref(t.Old[i].Ref), k, ch) {
-		return 0, nil
+	at := location{ref: ref(t.Old[i].Ref)} // the rest is only needed for a new key
+	if at.ref == 0 {
+		at = s.find(k)
 	}
-	at := s.find(k)
 	switch {
 	case i < len(large) && large[i] != 0:
 		r = large[i]
-	case ch.Action != engine.Put || s.inPlace(at.ref, k, ch):
+	case s.inPlace(at.ref, k, ch):
 		return 0, nil
 	default:
 		r, err = s.stage(k, ch)
