@@ -58,9 +58,7 @@ func (t *Txn) rebind(s *Store, b Binding) {
 			k.Space = loggedSpace
 		}
 	}
-	if len(t.index) > 0 {
-		clear(t.index)
-	}
+	t.index.clear()
 	t.store, t.order, t.journal, t.eng.Mode, t.step = s, s.ordered(), nil, b.mode, b.step
 	t.eng.Err, t.eng.Pos, t.marked = nil, 0, t.marked[:0]
 	t.changes, t.counted, t.expired, t.frees, t.left, t.rerun, t.needsLog = 0, false, false, false, false, true, false

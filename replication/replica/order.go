@@ -176,5 +176,5 @@ func (t *transaction) reorder() {
 		t.eng.Keys[i] = now.stored(t.order.shown(k))
 	}
 	t.order, t.moved = now, false
-	clear(t.index)
+	t.index.clear()
 }

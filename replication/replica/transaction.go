@@ -13,7 +13,7 @@ type transaction struct {
 
 	store   *Store
 	eng     engine.Txn
-	index   map[keyID]int // the index of each key, if there are many
+	index   keyIndex // of the keys, if there are many
 	now     int64
 	counted bool // the counters include the decided changes
 	marked  []int
@@ -26,13 +26,6 @@ type transaction struct {
 		old [1]engine.Entry
 		new [1]engine.Change
 	}
-}
-
-// keyID identifies a key in a map.
-type keyID struct {
-	slot  uint16
-	space uint8
-	name  string
 }
 
 // Bounds for the memory that a transaction keeps for its next use, in keys and in bytes.
@@ -64,9 +57,7 @@ func (t *transaction) reset(s *Store, mode engine.Mode, step engine.Step) {
 	t.store, t.counted, t.marked, t.order = s, false, t.marked[:0], s.ordered()
 	t.eng.Keys, t.eng.Mode, t.eng.Step = t.eng.Keys[:0], mode, step
 	t.eng.Err, t.eng.Pos, t.moved, t.eng.Touch, t.Origin = nil, 0, false, nil, 0
-	if len(t.index) > 0 {
-		clear(t.index)
-	}
+	t.index.clear()
 }
 
 // trim releases the memory of values after the end of the transaction.
@@ -97,8 +88,7 @@ func (t *transaction) Key(k engine.Key) int {
 // added must be called after key i was added.
 func (t *transaction) added(i int) {
 	if i >= scanKeys {
-		k := &t.eng.Keys[i]
-		t.index[keyID{k.Slot, k.Space, string(k.Name)}] = i
+		t.index.add(&t.eng.Keys[i])
 	}
 }
 
@@ -113,19 +103,13 @@ func (t *transaction) find(k *engine.Key) int {
 		}
 		return -1
 	}
-	if len(t.index) != len(keys) { // it has none yet, or keys that were removed for another attempt
-		clear(t.index)
-		if t.index == nil {
-			t.index = make(map[keyID]int, 2*len(keys))
-		}
+	if t.index.n != len(keys) { // it has none yet, or keys that were removed for another attempt
+		t.index.clear()
 		for i := range keys {
-			t.index[keyID{keys[i].Slot, keys[i].Space, string(keys[i].Name)}] = i
+			t.index.add(&keys[i])
 		}
 	}
-	if i, ok := t.index[keyID{k.Slot, k.Space, string(k.Name)}]; ok {
-		return i
-	}
-	return -1
+	return t.index.find(keys, k)
 }
 
 // Len returns the number of distinct keys.
