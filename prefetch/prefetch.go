@@ -18,5 +18,12 @@ func Of[T any](p *T) Lines {
 	return Lines{unsafe.Pointer(p), int(unsafe.Sizeof(*p))}
 }
 
+// After returns the lines that the next appends to a slice will write.
+func After[T any](s []T) Lines {
+	const ahead = 128 // bytes
+	room := s[len(s):cap(s)]
+	return Lines{unsafe.Pointer(unsafe.SliceData(room)), min(len(room)*int(unsafe.Sizeof(room[0])), ahead)}
+}
+
 // Items is the number of small objects to load together. More would leave the first cache before they are used.
 const Items = 16

@@ -196,7 +196,7 @@ func (c *copying) resend(from slotlog.Version) (done bool, err error) {
 	}
 	defer l.s.endTurn()
 	l.s.mu.Lock()
-	recent, to := slices.Clone(l.s.recent), l.s.state.Version
+	recent, to := l.s.lendRecent(), l.s.state.Version
 	l.s.mu.Unlock()
 	writes, ok := between(recent, from, to)
 	if !ok {

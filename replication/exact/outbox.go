@@ -142,6 +142,7 @@ func (o *outbox) send(r *slotlog.Request, w waiter) {
 		p, created = o.create(), true
 	}
 	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, w)
+	prefetch.ForWriting([]prefetch.Lines{prefetch.After(p.requests), prefetch.After(p.waiters)})
 	if o.open = p; len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
 		o.open = nil
 	}

@@ -1,21 +1,29 @@
 package exact
 
-import "github.com/rldb/rldb/replication/slotlog"
+import (
+	"slices"
+	"sync"
+
+	"github.com/rldb/rldb/replication/slotlog"
+)
 
 const (
 	// Slots from largeSlot entries on keep their writes for recentTicks, all together up to recentBytes.
 	largeSlot   = 256
 	recentTicks = 50
 	recentBytes = 16 << 20
-	// chunkBytes is the size from which a chunk gets no more writes.
-	chunkBytes = 32 << 10
+	// chunkBytes is the size of a chunk. The first one of a slot grows up to that, and a larger write has its own.
+	chunkBytes = 64 << 10
 )
 
-// chunk has encoded writes that are kept for followers that have missed them. Its bytes never change.
+// chunk has encoded writes that are kept for followers that have missed them.
 type chunk struct {
 	requests []byte
 	tick     int64 // of the last one
+	lent     bool  // somebody reads it without the lock, so its memory is not reused
 }
+
+var spareChunks = sync.Pool{New: func() any { return new([chunkBytes]byte) }}
 
 // remember keeps a write. The caller must hold mu.
 func (s *slot) remember(r *slotlog.Request) {
@@ -27,10 +35,12 @@ func (s *slot) remember(r *slotlog.Request) {
 	case n == 0:
 		s.recent = []chunk{{}}
 		s.keeps.Store(true)
-	case len(s.recent[n-1].requests) >= chunkBytes:
-		s.recent = append(s.recent, chunk{requests: make([]byte, 0, chunkBytes+chunkBytes/4)})
-	default:
+	case len(s.recent[n-1].requests)+r.MaxSize() <= chunkBytes:
 		before = cap(s.recent[n-1].requests)
+	case r.MaxSize() > chunkBytes/2:
+		s.recent = append(s.recent, chunk{})
+	default:
+		s.recent = append(s.recent, chunk{requests: spareChunks.Get().(*[chunkBytes]byte)[:0]})
 	}
 	c := &s.recent[len(s.recent)-1]
 	if c.requests, c.tick = r.Append(c.requests), s.l.ticks.Load(); cap(c.requests) == before {
@@ -49,12 +59,23 @@ func (s *slot) forget(now int64) {
 }
 
 func (s *slot) forgetOne() (kept int64) {
-	kept = s.l.kept.Add(-int64(cap(s.recent[0].requests)))
+	c := &s.recent[0]
+	if kept = s.l.kept.Add(-int64(cap(c.requests))); cap(c.requests) == chunkBytes && !c.lent {
+		spareChunks.Put((*[chunkBytes]byte)(c.requests[:chunkBytes]))
+	}
 	if s.recent[0], s.recent = (chunk{}), s.recent[1:]; len(s.recent) == 0 {
 		s.recent = nil
 		s.keeps.Store(false)
 	}
 	return kept
+}
+
+// lendRecent returns the chunks. Their bytes will not change. The caller must hold mu.
+func (s *slot) lendRecent() []chunk {
+	for i := range s.recent {
+		s.recent[i].lent = true
+	}
+	return slices.Clone(s.recent)
 }
 
 // between returns the writes that lead from one version to another. ok is false if the chunks do not have them.

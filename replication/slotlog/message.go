@@ -46,6 +46,9 @@ func (r *Request) Append(b []byte) []byte {
 	return AppendBytes(binary.LittleEndian.AppendUint64(b, uint64(r.Time)), r.Body)
 }
 
+// MaxSize returns a bound for the length of the encoding of r.
+func (r *Request) MaxSize() int { return 10*binary.MaxVarintLen64 + len(r.Body) }
+
 // Request reads a request.
 func (r *Reader) Request(to *Request) {
 	to.Kind, to.Slot, to.Term = Kind(r.Below(int(kinds))), uint16(r.Below(ring.Slots)), Term(r.Number())
