@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"syscall"
@@ -29,7 +30,9 @@ func (e *echo) Ready() error {
 		case err != nil:
 			return err
 		}
-		e.add(b[:n])
+		if e.add(b[:n]); b[0]%4 == 0 { // it leaves bytes unread
+			return e.Flush()
+		}
 	}
 }
 
@@ -169,4 +172,37 @@ func TestGuestHasMuchToSay(t *testing.T) {
 	if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, said) {
 		t.Fatalf("the output differs: %v", err)
 	}
+}
+
+// TestGuestsInBatches: guests that are read and written together return all bytes in their order. They read less than a
+// batch brings, and their output is both short and long.
+func TestGuestsInBatches(t *testing.T) {
+	srv := loopsOnly(t)
+	var all sync.WaitGroup
+	for n := range 8 {
+		_, far := carried(t, srv)
+		sent := make([]byte, 6<<20)
+		_, _ = rand.NewChaCha8([32]byte{byte(n)}).Read(sent)
+		full := make(chan struct{})
+		all.Go(func() {
+			defer close(full)
+			for rest, size := sent, 1; len(rest) > 0; size = size*3%(2*mostHeld+1) + 1 {
+				written, err := far.Write(rest[:min(size, len(rest))])
+				if rest = rest[written:]; err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+		all.Go(func() {
+			if n%2 == 0 {
+				<-full // so the socket refuses output
+			}
+			got := make([]byte, len(sent))
+			if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, sent) {
+				t.Errorf("the echo of guest %d differs: %v", n, err)
+			}
+		})
+	}
+	all.Wait()
 }

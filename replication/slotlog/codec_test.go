@@ -2,6 +2,7 @@ package slotlog
 
 import (
 	"bytes"
+	"encoding/binary"
 	"reflect"
 	"slices"
 	"testing"
@@ -82,4 +83,19 @@ func stable[T any](t *testing.T, data []byte, decode func([]byte) (T, error), en
 	if y, err := decode(once); err != nil || !reflect.DeepEqual(encode(&y, nil), once) {
 		t.Errorf("%+v became %+v, %v", x, y, err)
 	}
+}
+
+// FuzzNumber compares Number with the standard library.
+func FuzzNumber(f *testing.F) {
+	for _, last := range []byte{0, 1, 2, 0x80} {
+		f.Add([]byte{last})
+		f.Add(append(bytes.Repeat([]byte{0xff}, 9), last, 1))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r := NewReader(data)
+		want, size := binary.Uvarint(data)
+		if got := r.Number(); got != want || (r.Err() == nil) != (size > 0) || size > 0 && r.at != size {
+			t.Errorf("got %d, %v after %d bytes; want %d after %d", got, r.Err(), r.at, want, size)
+		}
+	})
 }
