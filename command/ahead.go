@@ -134,3 +134,23 @@ func same(a, b []byte) bool {
 func (r *row) oneKey() bool {
 	return r.keyed() && r.keys == nil && r.first > 0 && r.first == r.last && r.target == nil
 }
+
+// Glance implements resp.Worker. It takes all keys for those of database 0.
+func (w *worker) Glance(requests []resp.Glimpse) {
+	a := &w.ahead
+	a.reads, a.keys = a.reads[:0], a.keys[:0]
+	for _, g := range requests {
+		switch r := w.srv.table.find(g.Command); {
+		case r == nil || r.table != nil || r.first != 1 || !r.keyed():
+		case r.has(readonly) && !r.has(typed), r.overwrites != nil:
+			a.keys = append(a.keys, replica.KeyOf(g.Key))
+		default:
+			a.reads = append(a.reads, replica.KeyOf(g.Key))
+		}
+	}
+	if copies := w.srv.coordinator; copies != nil {
+		copies.Prefetch(a.reads)
+	}
+	a.keys = append(a.keys, a.reads...)
+	w.srv.store.Prefetch(a.keys, replica.MetaOnly)
+}

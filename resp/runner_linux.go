@@ -8,19 +8,21 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/prefetch"
 	"golang.org/x/sys/unix"
 )
 
 // runner is a goroutine that serves the loops that have it as their owner. When a loop gets another
 // owner, the runner hands it over between two rounds.
 type runner struct {
-	events  []unix.EpollEvent
-	loops   []*loop           // used only by the goroutine
-	nested  []unix.EpollEvent // of a loop besides the first one
-	turns   []*fdConn         // connections that have a turn in this round, each once
-	guests  []*Carried        // those with an event in this round, and later those with output
-	busy    bool              // the last wait returned immediately, because something was ready
-	yielded time.Duration     // when it last called the Go scheduler, as returned by sinceStart
+	events   []unix.EpollEvent
+	loops    []*loop           // used only by the goroutine
+	nested   []unix.EpollEvent // of a loop besides the first one
+	turns    []*fdConn         // connections that have a turn in this round, each once
+	guests   []*Carried        // those with an event in this round, and later those with output
+	glimpses []Glimpse         // memory for glance
+	busy     bool              // the last wait returned immediately, because something was ready
+	yielded  time.Duration     // when it last called the Go scheduler, as returned by sinceStart
 
 	waits   time.Duration // the average of the last waits
 	parking parking
@@ -142,9 +144,28 @@ func (r *runner) handle(n int) {
 		c.event()
 	}
 	r.guests = emptied(r.guests)
-	for _, c := range r.turns {
-		c.event(c.ready)
+	for some := range slices.Chunk(r.turns, prefetch.Items) {
+		r.glance(some)
+		for _, c := range some {
+			c.event(c.ready)
+		}
 	}
+}
+
+// glance lets the requests of some connections wait for memory together.
+func (r *runner) glance(conns []*fdConn) {
+	for _, c := range conns {
+		if !c.arrival.done {
+			continue
+		}
+		if g, ok := glimpse(c.arrival.bytes); ok {
+			r.glimpses = append(r.glimpses, g)
+		}
+	}
+	if len(r.glimpses) > 1 {
+		r.loops[0].worker.Glance(r.glimpses)
+	}
+	r.glimpses = r.glimpses[:0]
 }
 
 // emptied returns an empty slice in the memory of s, which then refers to nothing.
