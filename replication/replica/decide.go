@@ -48,6 +48,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if t.rerun {
 		t.arena, t.scratch = t.arena[:0], 0
 		t.resetCollections()
+		t.index.clear() // it may have keys of the last run
 	}
 	if t.journal != nil && !t.journal.begin(t) {
 		t.rerun = true

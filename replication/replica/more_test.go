@@ -58,3 +58,25 @@ func TestMore(t *testing.T) {
 		b.end()
 	}
 }
+
+// TestMoreWithOtherKeys adds as many keys in a second run as in the first one, but others. Each has one index.
+func TestMoreWithOtherKeys(t *testing.T) {
+	b, runs := newRig(t, false), 0
+	var x Txn
+	x.Reset(b.Store, Write, b.ms, txnStep(func(x *Txn) {
+		runs++
+		key := func(i int) engine.Key { return KeyOf(fmt.Append(nil, "{a}", runs, i)) }
+		for i := 1; i < scanKeys; i++ {
+			x.More(key(i))
+		}
+		if n, _ := x.More(key(1)); n != 1 {
+			t.Errorf("run %d: the key has the indexes 1 and %d", runs, n)
+		}
+		x.More(KeyOf([]byte("b"))) // its shard is not locked in the first run
+	}))
+	x.Key(KeyOf([]byte("a")))
+	if b.Do(&x); runs != 2 {
+		t.Errorf("the step has run %d times", runs)
+	}
+	b.end()
+}
