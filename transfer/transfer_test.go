@@ -66,7 +66,7 @@ func TestEndOfTheTargetIsNoEndOfTheFile(t *testing.T) {
 
 // silentServer returns a client of a server that accepts connections, and closes them after some time without an answer.
 func silentServer(t *testing.T, after time.Duration) *Server {
-	s := newServer(&redis.Options{Addr: "silent", Dialer: func(context.Context, string, string) (net.Conn, error) {
+	s := newServer(&redis.Options{Addr: "127.0.0.1:1", Dialer: func(context.Context, string, string) (net.Conn, error) {
 		own, other := net.Pipe()
 		time.AfterFunc(after, func() { other.Close() })
 		return own, nil
@@ -151,6 +151,63 @@ func TestPlan(t *testing.T) {
 			t.Errorf("%s: %v %v, want %s", commands, repeated, stale, want)
 		}
 	}
+}
+
+// TestScriptWithoutKeysIsAFinding: nothing tells which keys such a script has written.
+func TestScriptWithoutKeysIsAFinding(t *testing.T) {
+	var findings strings.Builder
+	m := &mirror{loader: loader{report: NewReport(&findings, io.Discard)}}
+	if m.plan(&command{name: "EVAL"}, nil); m.report.Faults != 1 || !strings.Contains(findings.String(), "EVAL was left out") {
+		t.Errorf("%d findings: %q", m.report.Faults, findings.String())
+	}
+}
+
+// TestLateRepeat: a key may expire while its command waits, so it is copied again.
+func TestLateRepeat(t *testing.T) {
+	for _, wait := range []time.Duration{0, expiryMargin * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &mirror{loader: loader{ctx: t.Context(), to: answeringServer(t)}, seed: maphash.MakeSeed(), stale: map[place]bool{}, offset: 1}
+			m.plan(&command{name: "INCR", words: bytes.Fields([]byte("INCR n"))}, []place{{0, "n"}})
+			<-time.After(wait)
+			if m.repeat(); m.stale[place{0, "n"}] != (wait > 0) {
+				t.Errorf("after %v these keys are copied again: %v", wait, m.stale)
+			}
+		})
+	}
+}
+
+// TestExpiredKeyOfASource: rldb may have a key of its own with that name, which must stay.
+func TestExpiredKeyOfASource(t *testing.T) {
+	var sent []string
+	err := Load(t.Context(), answeringServer(t, &sent), NewReport(io.Discard, io.Discard), func(visit func(*rdb.Key) error) error {
+		value := rdb.Value{Type: rdb.String, Items: [][]byte{[]byte("v")}}
+		return errors.Join(visit(&rdb.Key{Name: []byte("old"), ExpireAt: 1, Value: value}), visit(&rdb.Key{Name: []byte("k"), Value: value}))
+	})
+	if err != nil || !slices.Contains(sent, "SET") || slices.Contains(sent, "DEL") {
+		t.Errorf("%q were sent, %v", sent, err)
+	}
+}
+
+// answeringServer returns a client of a server that answers each command with 1. It appends their names to the lists.
+func answeringServer(t *testing.T, lists ...*[]string) *Server {
+	s := newServer(&redis.Options{Addr: "127.0.0.1:1", Dialer: func(context.Context, string, string) (net.Conn, error) {
+		own, other := net.Pipe()
+		go func() { // ends with the connection
+			for in := bufio.NewReader(other); ; {
+				c, err := readCommand(in)
+				if err != nil {
+					return
+				}
+				for _, list := range lists {
+					*list = append(*list, c.name)
+				}
+				_, _ = io.WriteString(other, cmp.Or(map[string]string{"HELLO": "-ERR unknown\r\n"}[c.name], ":1\r\n"))
+			}
+		}()
+		return own, nil
+	}, DisableIdentity: true})
+	t.Cleanup(s.Close)
+	return s
 }
 
 func TestSpool(t *testing.T) {
