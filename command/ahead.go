@@ -135,14 +135,14 @@ func (r *row) oneKey() bool {
 	return r.keyed() && r.keys == nil && r.first > 0 && r.first == r.last && r.target == nil
 }
 
-// Glance implements resp.Worker. It takes all keys for those of database 0.
+// Glance implements resp.Worker. It takes all keys for those of database 0. Reads of strings gain nothing by it.
 func (w *worker) Glance(requests []resp.Glimpse) {
 	a := &w.ahead
 	a.reads, a.keys = a.reads[:0], a.keys[:0]
 	for _, g := range requests {
 		switch r := w.srv.table.find(g.Command); {
-		case r == nil || r.table != nil || r.first != 1 || !r.keyed():
-		case r.has(readonly) && !r.has(typed), r.overwrites != nil:
+		case r == nil || r.table != nil || r.first != 1 || !r.keyed() || r.has(readonly) && !r.has(typed):
+		case r.overwrites != nil:
 			a.keys = append(a.keys, replica.KeyOf(g.Key))
 		default:
 			a.reads = append(a.reads, replica.KeyOf(g.Key))

@@ -11,8 +11,8 @@ import "errors"
 // batch of the node's answers.
 type Guest interface {
 	// Ready is called when bytes have arrived, or the end of the connection. Carried.Read returns
-	// them. If some are left unread, Ready is called again in the next round. An error ends the
-	// connection.
+	// them. Ready must read some. If it leaves others, it is called again, in this round or the next. An
+	// error ends the connection.
 	Ready() error
 	// Flush is called at the end of a round of the loop if Carried.Soon was called. It is also
 	// called when the connection accepts more, if it did not accept all bytes of a Carried.Write.

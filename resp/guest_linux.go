@@ -25,7 +25,7 @@ type Carried struct {
 	closed bool       // fd is closed
 }
 
-// mostHeld is the number of bytes that a guest may write in a round before they are sent.
+// mostHeld bounds the output of a guest that waits for the end of a round, or for room in the socket.
 const mostHeld = 64 << 10
 
 // Carry takes a plain connection over from the net package. A loop serves it after Begin. Carry
@@ -232,7 +232,7 @@ func (c *Carried) settle() {
 	}
 }
 
-// Close ends the connection. Gone is called afterwards.
+// Close ends the connection, and drops output that was not sent. Gone is called afterwards.
 func (c *Carried) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -45,8 +45,8 @@ func newRunner() (*runner, error) {
 	return r, r.open()
 }
 
-// serve is the runner's goroutine. Each round handles what was posted to its loops, and then the
-// sockets that are ready. While there is likely to be more work, it asks for ready sockets without
+// serve is the runner's goroutine. Each round handles the sockets that are ready, then what was posted to the
+// loops, and sends all output at its end. While there is likely to be more work, it asks for ready sockets without
 // waiting, because this is cheaper.
 func (r *runner) serve() {
 	r.batch.open()

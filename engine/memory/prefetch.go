@@ -8,8 +8,8 @@ import (
 	"github.com/rldb/rldb/prefetch"
 )
 
-// A look-up waits for memory twice: for the cell of the index, and for the entry that the cell
-// refers to. With millions of keys neither is in a cache. Prefetch makes the processor load those
+// A look-up waits for memory up to three times: for the root of its slot, for the cell of the index,
+// and for the entry that the cell refers to. With millions of keys these are in no cache. Prefetch makes the processor load those
 // of several keys at the same time.
 
 const (

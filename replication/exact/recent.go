@@ -12,7 +12,7 @@ const (
 	largeSlot   = 256
 	recentTicks = 50
 	recentBytes = 16 << 20
-	// chunkBytes is the size of a chunk. The first one of a slot grows up to that, and a larger write has its own.
+	// chunkBytes is the size of a chunk. The first one of a slot, and one that begins with a large write, grow instead.
 	chunkBytes = 64 << 10
 )
 

@@ -24,6 +24,7 @@ type Guest interface {
 
 // Carried is a connection that a Host serves: see resp.Carried. Read and Write need not wait: Read returns
 // syscall.EAGAIN if nothing has arrived, and Write returns less than it was given if the socket does not accept more.
+// Only a Guest's Ready and Flush may call Write, which may hold some bytes until the end of the Host's round.
 type Carried interface {
 	io.ReadWriteCloser
 	Begin()

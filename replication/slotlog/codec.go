@@ -8,7 +8,7 @@ import (
 // ErrFormat is the error for bytes that are no encoding of what was expected.
 var ErrFormat = errors.New("slotlog: malformed data")
 
-// Reader decodes the parts of a message. After the first mistake all methods return zero, and End returns an error.
+// Reader decodes the parts of a message. After the first mistake all methods return zero or nothing, and End returns an error.
 type Reader struct {
 	b   []byte
 	at  int // bytes of b that were read
