@@ -7,7 +7,6 @@ import (
 )
 
 // exactCommands are measured in a cluster. KEY is a key of the keyspace with a suffix for the type, which keeps its slot.
-// LPOP takes what LPUSH has added, and finds little if it is faster.
 var exactCommands = []string{"INCR {KEY}c", "HSET {KEY}h field value", "LPUSH {KEY}l value", "LPOP {KEY}l", "ZADD {KEY}z 1 member"}
 
 // newCounter is a test of redis-benchmark in which each key is new.
@@ -50,6 +49,9 @@ func exact(b *bench) []stage {
 // loadExact creates all keys, because the first command on a key costs more than later ones.
 func loadExact(ctx context.Context, t *trial) error {
 	for _, with := range exactCommands {
+		if strings.HasPrefix(with, "LPUSH") { // so that few lists run empty, and are removed
+			with += strings.Repeat(" value", 15)
+		}
 		if err := (keyspace{n: t.keys.n, with: with}).load(ctx, t.c); err != nil {
 			return err
 		}
