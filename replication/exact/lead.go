@@ -33,6 +33,9 @@ type leadership struct {
 	claims         uint64 // the last message with moving claims
 	copies         uint64 // that were begun
 
+	// stamp is on claims that a quorum has covered, and on no others. Only a move changes it, while no job runs.
+	stamp replica.Stamp
+
 	pending   queue // jobs that have run, and wait for a quorum
 	levelling queue // and then for all followers
 	own       int   // pending jobs of this node
@@ -140,6 +143,7 @@ func (j *Job) openJournal() {
 	j.journal = j.s.lead.journal(MaxWrite)
 	j.s.buffer = changeBuffers.Get().(*[]byte)
 	j.journal.Changes = (*j.s.buffer)[:0]
+	j.journal.Stamp = j.s.lead.stamp
 	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 }
 

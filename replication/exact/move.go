@@ -2,6 +2,7 @@ package exact
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -22,22 +23,30 @@ const (
 	moveAhead = 128
 	moveKeys  = 256
 	moveBytes = 4 << 20
+	// claimBytes is the usual length of the change that stores a claim.
+	claimBytes = 80
 )
+
+// reason is what a move knows of its job.
+type reason struct {
+	replaced uint64 // see Log.Sync
+	settles  bool   // its own write can settle the claims of keys that have no plain record
+}
 
 // move returns what moves keys to the log for the first job of a queue: see slotlog.Claim. No job runs meanwhile.
 func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
 	s.preparing = true
 	j.moves++
-	var replaced uint64
+	why := reason{settles: j.writes && j.moves == 1}
 	if j.op == opSync {
-		replaced = j.arg
+		why.replaced = j.arg
 	}
 	keys, needed := s.keysAhead(j, keys)
 	return turnFunc(func() {
 		s.l.inline(func(t task.Tasks) {
 			var err error
 			for from := 0; from < len(keys) && err == nil; from += moveKeys {
-				err = l.move(t, keys[from:min(from+moveKeys, len(keys))], needed-from, replaced)
+				err = l.move(t, keys[from:min(from+moveKeys, len(keys))], needed-from, why)
 			}
 			s.moved(j, err)
 		})
@@ -84,7 +93,7 @@ func (s *slot) moved(j *Job, err error) {
 }
 
 // move moves keys to the log. Those from the index needed on are left out if they are there already.
-func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, replaced uint64) error {
+func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reason) error {
 	log := l.s.l
 	all, err := await(t, func(done func([]replica.Standing, error)) { log.logged.Standings(keys, log.now(), done) })
 	if err != nil {
@@ -101,7 +110,7 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, replaced 
 			}
 		}
 		if len(group) > 0 && (size >= moveBytes || i == len(all)-1) {
-			if err := l.moveGroup(t, group, standings, replaced); err != nil {
+			if err := l.moveGroup(t, group, standings, why); err != nil {
 				return err
 			}
 			group, standings, size = nil, nil, 0
@@ -111,30 +120,43 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, replaced 
 }
 
 // moveGroup writes claims until they have seen all plain writes that may have succeeded, and settles them.
-func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.Standing, replaced uint64) error {
+func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.Standing, why reason) error {
 	log := l.s.l
 	claims := make([]slotlog.Claim, len(keys))
 	for round := range maxRounds {
 		now := log.now()
 		next := func(floor record.HLC) record.HLC { return log.o.Store.Clock().After(floor, now) }
-		var changes []byte
+		empty := why.settles && round == 0
 		for i := range claims {
 			claims[i] = all[i].Claim.Plan(&all[i].Plain, now, next)
-			changes = replica.AppendClaim(changes, keys[i], &claims[i], now)
+			empty = empty && claims[i].Value == nil && claims[i].Rest.IsZero()
+		}
+		var stamp replica.Stamp
+		if empty { // it must not count until these claims are covered
+			stamp, l.stamp = cmp.Or(l.stamp, replica.Stamp(log.o.Random())), 0
+		}
+		changes := make([]byte, 0, claimBytes*len(keys))
+		for i := range claims {
+			changes = replica.AppendClaim(changes, keys[i], &claims[i], now, stamp)
 		}
 		covered, current, err := round > 0, false, error(nil)
 		switch {
 		case log.o.Faults.TrustMoving && all[0].Claim.Moving:
-			covered, current = true, true
+			covered, current, empty = true, true, false
 		case !log.o.Faults.NoClaim:
 			covered, current, err = l.claim(t, changes)
 		}
 		if err != nil {
 			return err
 		}
+		if empty && covered && current {
+			l.stamp = stamp
+			log.counts.moved.Add(int64(len(keys)))
+			return nil
+		}
 		// Owners that are not current may lack writes that went to other members. A read by quorum finds these.
 		if covered && (current || round > 0) || log.o.Faults.NoPlainCheck {
-			return l.settle(t, keys, claims, replaced)
+			return l.settle(t, keys, claims, why.replaced)
 		}
 		found, err := log.o.Read(t, keys)
 		if err != nil {

@@ -32,29 +32,35 @@ func (l *Log) sweepLoop() {
 		}
 		if e := l.epoch.Load(); e != epoch || round%surveyTicks == 0 { // this node may have become their primary
 			for _, n := range others {
-				l.logged.DueBy(n, 0)
+				l.logged.AllDueBy(n, 0)
 				isOthers[n] = false
 			}
 			others, epoch = others[:0], e
 		}
-		var due []uint16
+		var due []dueSlot
 		for n := range uint16(engine.Slots) {
-			switch {
-			case !l.logged.TakeDue(n, now), isOthers[n]:
+			switch spaces := l.logged.TakeDue(n, now); {
+			case spaces == nil, isOthers[n]:
 			case l.first(v, n, nil) == v.Self:
-				due = append(due, n)
+				due = append(due, dueSlot{n, spaces})
 			default:
 				others, isOthers[n] = append(others, n), true
 			}
 		}
-		_ = task.Each(l.ctx, t, sweepWorkers, due, func(_ context.Context, n uint16) error {
-			if l.slot(n).sweep(t) != nil {
-				l.logged.DueBy(n, l.now()+sweepRetry)
+		_ = task.Each(l.ctx, t, sweepWorkers, due, func(_ context.Context, x dueSlot) error {
+			if l.slot(x.n).sweep(t, x.spaces) != nil {
+				l.logged.AllDueBy(x.n, l.now()+sweepRetry)
 			}
 			return nil
 		})
 		pause = max(l.tick, t.Now()-began)
 	}
+}
+
+// dueSlot is a slot with the spaces in which something may be due.
+type dueSlot struct {
+	n      uint16
+	spaces []uint8
 }
 
 // pages calls f with the entries of a space, a page at a time.
@@ -83,9 +89,9 @@ func (s *slot) do(t task.Tasks, o op, keys []engine.Key) (uint64, error) {
 	})
 }
 
-// sweep removes what is due in a slot.
-func (s *slot) sweep(t task.Tasks) error {
-	for _, space := range replica.Swept(s.n) {
+// sweep removes what is due in some spaces of a slot.
+func (s *slot) sweep(t task.Tasks, spaces []uint8) error {
+	for _, space := range spaces {
 		if err := s.pages(t, space, func(items []replica.Item) error { return s.sweepPage(t, items) }); err != nil {
 			return err
 		}
@@ -100,7 +106,7 @@ func (s *slot) sweepPage(t task.Tasks, items []replica.Item) error {
 		x := &items[i]
 		switch k, isKey := x.Shown(); {
 		case x.Due > now:
-			logged.DueBy(s.n, x.Due)
+			logged.DueBy(s.n, x.Key.Space, x.Due)
 			continue
 		case isKey && logged.Sweeps():
 			keys[opExpire] = append(keys[opExpire], k)
@@ -110,7 +116,7 @@ func (s *slot) sweepPage(t task.Tasks, items []replica.Item) error {
 		case !isKey:
 			keys[opRemove] = append(keys[opRemove], k)
 		}
-		logged.DueBy(s.n, now+sweepRetry) // the leader's clock may be behind
+		logged.DueBy(s.n, x.Key.Space, now+sweepRetry) // the leader's clock may be behind
 	}
 	for o, all := range keys {
 		most := sweepPage

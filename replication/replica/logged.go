@@ -17,7 +17,7 @@ import (
 const (
 	stateSpace   = 33 // this node's version and promise, which are not part of the log
 	loggedSpace  = 34 // the logged keys of database 0
-	claimSpace   = 35 // slotlog.Claim; the meta has the time of its writing in Unix ms, and 1 if it is moving
+	claimSpace   = 35 // slotlog.Claim; see movingAt for the meta
 	HistorySpace = 36 // slotlog.History
 )
 
@@ -54,11 +54,6 @@ func Spaces(slot uint16) []uint8 {
 	return spaces
 }
 
-// Swept returns those of the spaces whose entries can become due.
-func Swept(slot uint16) []uint8 {
-	return slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return s == HistorySpace || s == pageSpace || s == noteSpace })
-}
-
 // Logged is the part of a replicated store that the logs of the slots write: the keys of databases 1 to 15, and those
 // keys of database 0 that an exact command has named. They are stored and counted as on a node that stands alone.
 //
@@ -69,8 +64,8 @@ type Logged struct {
 	store *Store // for the values. It has no goroutine, because only the log may change them
 	life  int64  // of a claim, in ms
 
-	used    [engine.Slots]atomic.Bool  // the slot has had a log since the start
-	due     [engine.Slots]atomic.Int64 // see TakeDue
+	used    [engine.Slots]atomic.Bool     // the slot has had a log since the start
+	due     [engine.Slots][2]atomic.Int64 // of the keys, and of other entries: see TakeDue
 	claims  atomic.Int64
 	garbage atomic.Int64 // removed collections that still have pages
 
@@ -90,9 +85,10 @@ func (s *Store) OpenLogged(life time.Duration) *Logged {
 		x.slots[i].changed.Store(first)
 	}
 	for slot := range uint16(engine.Slots) {
-		if l.due[slot].Store(never); s.eng.Len(slot, stateSpace) > 0 {
+		l.due[slot][0].Store(never)
+		if l.due[slot][1].Store(never); s.eng.Len(slot, stateSpace) > 0 {
 			l.used[slot].Store(true)
-			l.due[slot].Store(0)
+			l.AllDueBy(slot, 0)
 			l.claims.Add(s.eng.Len(slot, claimSpace))
 			l.garbage.Add(s.eng.Len(slot, garbageSpace))
 		}
@@ -185,15 +181,29 @@ func (l *Logged) Size(slot uint16) (n int64) {
 	return n
 }
 
-// TakeDue reports whether a slot may have entries that are due at now: see Item. If so, it reports that no more until
+// TakeDue returns the spaces in which a slot may have entries that are due at now: see Item. It returns them no more until
 // the next call of DueBy.
-func (l *Logged) TakeDue(slot uint16, now int64) bool {
-	return l.due[slot].Load() <= now && l.due[slot].Swap(never) <= now
+func (l *Logged) TakeDue(slot uint16, now int64) []uint8 {
+	take := func(due *atomic.Int64) bool { return due.Load() <= now && due.Swap(never) <= now }
+	var spaces []uint8
+	if take(&l.due[slot][0]) {
+		spaces = slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return !isKeys(s) })
+	}
+	if take(&l.due[slot][1]) {
+		spaces = append(spaces, claimSpace, garbageSpace)
+	}
+	return spaces
 }
 
-// DueBy notes that a slot has an entry that is due at a time.
-func (l *Logged) DueBy(slot uint16, at int64) {
-	due := &l.due[slot]
+// AllDueBy notes that any entry of a slot may be due at a time.
+func (l *Logged) AllDueBy(slot uint16, at int64) {
+	l.DueBy(slot, loggedSpace, at)
+	l.DueBy(slot, claimSpace, at)
+}
+
+// DueBy notes that a slot has an entry in a space that is due at a time.
+func (l *Logged) DueBy(slot uint16, space uint8, at int64) {
+	due := &l.due[slot][one(!isKeys(space))]
 	for d := due.Load(); d > at && !due.CompareAndSwap(d, at); d = due.Load() {
 	}
 }
@@ -218,7 +228,7 @@ func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
 func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
 	if c.Action == engine.Put {
 		if at := l.dueOf(k.Space, c.Meta); at != never {
-			l.DueBy(k.Slot, at)
+			l.DueBy(k.Slot, k.Space, at)
 		}
 	}
 	switch n := one(c.Action == engine.Put) - one(old.Found); k.Space {

@@ -77,7 +77,7 @@ func (a *applier) read(slot uint16, changes []byte) error {
 		if r.Change(c); !inLogOf(slot, c.Space) {
 			return slotlog.ErrFormat
 		}
-		if c.Edits() || c.Space == claimSpace && c.Meta[8] != 0 { // a moving claim is compared with the plain record
+		if c.Edits() || c.Space == claimSpace && isMoving(c.Meta) { // a moving claim is compared with the plain record
 			a.eng.Mode = Write
 		}
 		a.eng.Keys = append(a.eng.Keys, engine.Key{Slot: slot, Space: c.Space, Hash: engine.Hash(c.Name), Name: c.Name})

@@ -80,7 +80,7 @@ func (v *itemLister) Visit(k engine.Key, e engine.Entry) bool {
 		return false
 	}
 	k.Name = bytes.Clone(k.Name)
-	x := Item{Key: k, Due: v.l.dueOf(k.Space, e.Meta), Moving: k.Space == claimSpace && e.Meta[8] != 0}
+	x := Item{Key: k, Due: v.l.dueOf(k.Space, e.Meta), Moving: k.Space == claimSpace && isMoving(e.Meta)}
 	if v.sums {
 		meta := mix(binary.LittleEndian.Uint64(e.Meta[:])) + binary.LittleEndian.Uint64(e.Meta[8:])
 		x.Sum, x.Size = max(mix(mix(k.Hash+mix(meta))+engine.Hash(e.Value)), 1), len(e.Value)

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 
 	"github.com/rldb/rldb/engine"
@@ -15,6 +14,7 @@ type Journal struct {
 	Version slotlog.Version // that the slot has after the write
 	Most    int             // bytes of Changes; 0: nobody needs them
 	Patient bool            // plain values that have arrived for logged keys may wait
+	Stamp   Stamp           // moving claims with this stamp count as settled, and the write settles them
 
 	// The results. Unless Wrote is set, nothing has changed.
 	Wrote    bool
@@ -23,6 +23,7 @@ type Journal struct {
 	TooLarge bool
 
 	l       *Logged
+	stamped bool            // a key has a claim with Stamp
 	blind   bool            // the step needs no values
 	settles []slotlog.Claim // of the keys, if the transaction settles claims
 	rests   []rest
@@ -94,6 +95,7 @@ func (j *Journal) Tidies() bool { return j.Wrote && len(j.rests) > 0 }
 // begin is called at the start of Decide. It returns false if the step must not run.
 func (j *Journal) begin(t *Txn) bool {
 	j.Wrote, j.TooLarge, j.Changes, j.Unlogged, j.rests = false, false, j.Changes[:0], nil, nil
+	j.stamped = false
 	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {
 		if !j.admit(t, i) {
 			return false
@@ -108,7 +110,14 @@ func (j *Journal) admit(t *Txn, i int) (ok bool) {
 	if k.Space != loggedSpace {
 		return true
 	}
-	logged, ok := j.l.settled(&t.eng, k, &t.eng.Old[i], t.now, j.Patient)
+	claim, ok := j.l.peek(&t.eng, k, claimSpace)
+	if !ok {
+		return false
+	}
+	if j.Stamp.isOn(claim.Meta) && j.l.isYoung(claim.Meta, t.now) {
+		claim.Meta[movingAt], j.stamped = 0, true
+	}
+	logged, ok := j.l.settled(&t.eng, k, &t.eng.Old[i], &claim, t.now, j.Patient)
 	if ok && !logged {
 		k.Space, k.Name = 0, bytes.Clone(k.Name)
 		j.Unlogged = append(j.Unlogged, k)
@@ -116,19 +125,11 @@ func (j *Journal) admit(t *Txn, i int) (ok bool) {
 	return ok
 }
 
-// trusts reports whether a claim is settled, and so young that no leader can have removed it. If a removal was undone,
-// plain writes may have succeeded meanwhile.
-func (l *Logged) trusts(claim engine.Meta, now int64) bool {
-	age := now - int64(binary.LittleEndian.Uint64(claim[:]))
-	return claim[8] == 0 && age < l.life*2/3 && age > -l.life
-}
-
-// settled reports whether the log knows the value of a key, whose entry there is value. Unless patient is set, that
-// includes plain writes that have arrived since the key was moved.
-func (l *Logged) settled(e *engine.Txn, k engine.Key, value *engine.Entry, now int64, patient bool) (yes, ok bool) {
-	claim, ok := l.peek(e, k, claimSpace)
-	if !ok || claim.Meta[8] != 0 || !value.Found && !(claim.Found && l.trusts(claim.Meta, now)) {
-		return false, ok
+// settled reports whether the log knows the value of a key, whose entries there are value and claim. Unless patient is
+// set, that includes plain writes that have arrived since the key was moved.
+func (l *Logged) settled(e *engine.Txn, k engine.Key, value, claim *engine.Entry, now int64, patient bool) (yes, ok bool) {
+	if isMoving(claim.Meta) || !value.Found && !(claim.Found && l.trusts(claim.Meta, now)) {
+		return false, true
 	}
 	if patient || value.Found && typeOf(&value.Meta) != record.String {
 		return true, true
@@ -186,12 +187,18 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	case j.settles != nil:
 		c.Rest = j.settles[i].Rest
 	case action == engine.Keep, exists && e.Old[i].Found && !j.blind:
-		return true
+		if !j.stamped {
+			return true
+		}
+		if old, ok := j.l.peek(e, k, claimSpace); !ok || !isMoving(old.Meta) {
+			return ok
+		}
 	default:
 		old, ok := j.l.peek(e, k, claimSpace)
 		if c, _ = slotlog.DecodeClaim(old.Value); !ok || !j.dropSiblings(t, k, &c, exists) {
 			return false
 		}
+		c.Moving = false
 		// The claim stays if it still says what is needed. Without a rest, it is needless beside a value.
 		if same := bytes.Equal(c.Append(nil), old.Value); exists && (!old.Found && c.Rest.IsZero() || same && !c.Rest.IsZero()) ||
 			!exists && same && j.l.trusts(old.Meta, t.now+j.l.life/3) {
@@ -205,7 +212,7 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	if !c.Rest.IsZero() {
 		j.rests = append(j.rests, restOf(k, c.Rest))
 	}
-	return also(e, k, claimChange(&c, t.now))
+	return also(e, k, claimChange(&c, t.now, 0))
 }
 
 // dropSiblings makes a claim remove the plain values beside a key that is overwritten or deleted. A step that has read
@@ -220,12 +227,6 @@ func (j *Journal) dropSiblings(t *Txn, k engine.Key, c *slotlog.Claim, exists bo
 		c.Rest = all.Delete(record.Dot{Actor: slotlog.Mover, HLC: j.l.store.clock.After(all.Vector.Max(), t.now)})
 	}
 	return true
-}
-
-func claimChange(c *slotlog.Claim, now int64) engine.Change {
-	change := pair(uint64(now), uint64(one(c.Moving)))
-	change.Body = c.Append(nil)
-	return change
 }
 
 // record encodes the changes of a transaction, and adds that of the version. It returns false if they do not count.
@@ -298,7 +299,7 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 			claim, ok := l.peek(e, keys[i], claimSpace)
 			if ok {
 				all[i].Claim, _ = slotlog.DecodeClaim(bytes.Clone(claim.Value))
-				all[i].Settled, ok = l.settled(e, keys[i], &e.Old[i], now, true)
+				all[i].Settled, ok = l.settled(e, keys[i], &e.Old[i], &claim, now, true)
 			}
 			if !ok {
 				return
@@ -318,12 +319,6 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 		}
 		l.run(Read, values, inLog, func(_ engine.Position, err error) { done(all, err) })
 	})
-}
-
-// AppendClaim appends the change that stores a claim, for Apply.
-func AppendClaim(b []byte, k engine.Key, c *slotlog.Claim, now int64) []byte {
-	change := claimChange(c, now)
-	return slotlog.AppendChange(b, claimSpace, k.Name, (*[16]byte)(&change.Meta), nil, nil, change.Body)
 }
 
 // Settle runs the write that settles moving claims. A key without a new value is deleted if its version is replaced.
@@ -389,7 +384,7 @@ func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position
 				if !freePages(e, i) {
 					return
 				}
-			case keys[i].Space == claimSpace && old.Meta[8] == 0:
+			case keys[i].Space == claimSpace && !isMoving(old.Meta):
 				e.New[i].Action = engine.Delete
 			}
 		}
