@@ -85,7 +85,6 @@ var brokenRules = []struct {
 	{"an old copy counts", kindOfSchedule{Schedule: Schedule{Lossy: true, Cuts: true, Copies: true}}, 3, Bugs{NoMarks: true}},
 	{"half a copy counts", pieces.only(swap), 3, Bugs{Logs: exact.Faults{HalfCounts: true}}},
 	{"half a copy hides the writes that it was made of", pieces.only(swap), 5, Bugs{LogBugs: LogBugs{NoOldLog: true}}},
-	{"one ring counts during a change", replacement, 3, Bugs{Logs: exact.Faults{OneRing: true}}},
 }
 
 // TestSchedulesFindFaults breaks rules of the logs, and looks for a seed that notices it. TestScripts has the

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +92,34 @@ func missAChange(p *player) {
 	a.die()
 }
 
+// replaceWithoutCopies replaces a by d, while only a and b get the writes of a log. Then c and d count without b.
+func replaceWithoutCopies(p *player) {
+	const counter = "{o01}"
+	count := func(n *node) { p.await(&operation{verb: add, keys: []string{counter}}, n.process, time.Second) }
+	until := func(done func() bool) {
+		for end := p.w.now + 10*time.Second; p.w.now < end && (!done() || p.council.news().second != nil); {
+			p.w.run(p.w.now + time.Second)
+		}
+	}
+	fourth := p.harm.newcomer()
+	p.harm.join(fourth, fourth.peer)
+	until(func() bool { return p.council.inRing(fourth) })
+	owners := p.ownersOf(counter)
+	others := slices.DeleteFunc([]*node{p.nodes[0], p.nodes[1], p.nodes[2], fourth}, func(n *node) bool { return slices.Contains(owners, n) })
+	a, b, c, d := owners[0], owners[1], owners[2], others[0]
+	count(a)
+	p.w.run(p.w.now + time.Second)
+	p.net.holds = func(m *message) bool { return exact.HasRequests(m.data) && (m.to == c.number || m.to == d.number) }
+	count(a)
+	a.wish = change.Leave
+	until(func() bool { return !p.council.inRing(a) })
+	p.net.holds, p.side[b.number] = nil, true
+	p.split()
+	p.w.run(p.w.now + time.Second)
+	count(c)
+	p.checkLinear(counter, p.history.byKey[counter], objectModel)
+}
+
 // TestScripts plays the schedules that show why a rule is needed: without the fault, and with it.
 func TestScripts(t *testing.T) {
 	for _, x := range []struct {
@@ -103,6 +132,7 @@ func TestScripts(t *testing.T) {
 		{"a restart forgets promises", calm, restartAfterPromise, Bugs{LogBugs: LogBugs{NoPromises: true}}},
 		{"a string beside a collection replaces it", splits, setWithoutMajority(nil, []verb{grow}), Bugs{LogBugs: LogBugs{StringWins: true}}},
 		{"strings beside the log are dropped", splits, setWithoutMajority([]verb{swap}, nil), Bugs{LogBugs: LogBugs{DropBeside: true}}},
+		{"one ring counts during a change", replacement, replaceWithoutCopies, Bugs{Logs: exact.Faults{OneRing: true}}},
 		{"decisions are not compared", replacement, missAChange, Bugs{LogBugs: LogBugs{LateRing: true}}},
 		{"an owner promises by an old decision", replacement, missAChange, Bugs{Logs: exact.Faults{OldDecisions: true}}},
 	} {
