@@ -373,7 +373,8 @@ func TestMoveAndBackUp(t *testing.T) {
 	printed("following")
 	c.nodes[1].start()
 	stop()
-	sendAll(t, from, []string{"PERSIST session", "SELECT 3", "PERSIST session", "CLIENT PAUSE 600000 WRITE"})
+	sendAll(t, from, []string{"PERSIST session", "SELECT 3", "PERSIST session", "XADD read 1-1 f v", "XADD read 1-2 f v",
+		"XGROUP CREATE read g 0", "XREADGROUP GROUP g ann COUNT 1 STREAMS read >", "CLIENT PAUSE 600000 WRITE"})
 	began := time.Now()
 	must(t, cmd.Process.Signal(syscall.SIGINT))
 	if err := cmd.Wait(); err != nil {

@@ -220,6 +220,9 @@ func (f *follower) finish() error {
 	if f.writes > before {
 		return ErrWritten
 	}
+	if err := f.copyReadCounts(); err != nil {
+		return err
+	}
 	f.report.say("rldb has all writes of Redis: %d writes, %d keys copied again", f.writes, f.recopied)
 	return nil
 }

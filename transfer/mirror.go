@@ -28,6 +28,7 @@ type mirror struct {
 	expiries map[uint64]int64 // by the hash of a place. Too early a time does no harm. See also expires
 	ahead    map[place]int64  // the offsets of copies
 	stale    map[place]bool   // to be copied again
+	claimed  map[place]bool   // streams whose groups have read: see copyReadCounts
 	repeats  []repeat         // not sent yet
 	planned  int64            // when the first of them was
 
@@ -53,7 +54,7 @@ func newMirror(ctx context.Context, source *Server, l loader, merges bool) (*mir
 	specs, err := readKeySpecs(ctx, source)
 	return &mirror{
 		loader: l, source: source, specs: specs, merges: merges, seed: maphash.MakeSeed(),
-		expiries: map[uint64]int64{}, ahead: map[place]int64{}, stale: map[place]bool{},
+		expiries: map[uint64]int64{}, ahead: map[place]int64{}, stale: map[place]bool{}, claimed: map[place]bool{},
 	}, err
 }
 
@@ -114,7 +115,9 @@ func (m *mirror) take(c *command) error {
 		if err != nil {
 			return err
 		}
-		m.plan(&part, keys)
+		if m.plan(&part, keys); c.name == "XCLAIM" && len(keys) == 1 {
+			m.claimed[keys[0]] = true
+		}
 	}
 	return nil
 }
