@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -37,8 +38,9 @@ func TestGoRedisQueue(t *testing.T) {
 	forEachProtocol(t, allEngines, func(t *testing.T, ctx context.Context, rdb *redis.Client) {
 		const jobs, workers = 300, 4
 		done := make(chan string, jobs)
+		var running sync.WaitGroup
 		for range workers {
-			go func() {
+			running.Go(func() {
 				for {
 					job, err := rdb.BLMove(ctx, "jobs", "active", "LEFT", "RIGHT", 0).Result()
 					if err != nil || job == "stop" {
@@ -47,7 +49,7 @@ func TestGoRedisQueue(t *testing.T) {
 					rdb.LRem(ctx, "active", 1, job)
 					done <- job
 				}
-			}()
+			})
 		}
 		for i := range jobs {
 			must(t, rdb.RPush(ctx, "jobs", i).Err())
@@ -69,6 +71,7 @@ func TestGoRedisQueue(t *testing.T) {
 		for range workers {
 			must(t, rdb.RPush(ctx, "jobs", "stop").Err())
 		}
+		running.Wait() // a worker may not have asked for its next job yet
 		equal(t, "LLEN", int64(0))(rdb.LLen(ctx, "jobs").Result())
 	})
 }
