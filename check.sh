@@ -52,7 +52,9 @@ install_missing() {
 }
 
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
-simulated='./collection ./membership/change ./replication/coordinator ./replication/repair ./replication/replica ./sim'
+simulated='./membership/change ./replication/coordinator ./replication/repair ./replication/replica'
+# These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
+sequential='./collection ./replication/quorum ./sim'
 
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
@@ -66,7 +68,9 @@ background_checks() {
   done
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
-  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./replication/quorum ./ring
+  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./replication/quorum ./ring
+  step "simulated clusters"
+  go test -vet=off -short ./sim
   step "simulations and pure packages, with the race detector"
   # shellcheck disable=SC2086
   CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m $simulated
@@ -98,9 +102,8 @@ background_checks >background.log 2>&1 &
 background=$!
 set +m
 step "tests, with the race detector"
-# The quorums run in one goroutine each, so the race detector only makes them slow.
 # shellcheck disable=SC2086
-packages=$(go list ./... | grep -vxF "$(go list ./integration $simulated ${short:+./replication/quorum})")
+packages=$(go list ./... | grep -vxF "$(go list ./integration $simulated ${short:+$sequential})")
 # Two tests measure memory and disk space, for which they run without the race detector below.
 # shellcheck disable=SC2086
 CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip '^(TestIndexBytes|TestDiskUse)$' $packages

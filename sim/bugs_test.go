@@ -50,7 +50,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 // find returns the first seed of which the checks say one of some things. The test ends if there is none among so many.
 func find(t *testing.T, most int, finds []string, of func(seed uint64) Options) (seed uint64) {
 	if shortRun < 100 && !*plantedToo {
-		t.Skip("too slow under the race detector: -planted has it run")
+		t.Skip("too slow for -short and the race detector: -planted has it run")
 	}
 	found := ""
 	each(*first, most, of, func(o *Options, r *Result) bool {

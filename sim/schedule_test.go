@@ -45,7 +45,7 @@ func TestSchedules(t *testing.T) {
 	} {
 		for _, owners := range []int{3, 5} {
 			if shortRun < 100 && *seeds == 0 && (owners == 5 || k.Restarts && k.name != pieces.name) {
-				continue // too slow under the race detector
+				continue // too slow for a short run
 			}
 			t.Run(fmt.Sprint(k.name, "/", owners), func(t *testing.T) {
 				of := func(seed uint64) Options { return k.options(seed, owners) }

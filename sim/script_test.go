@@ -137,7 +137,7 @@ func TestScripts(t *testing.T) {
 		{"an owner promises by an old decision", replacement, missAChange, Bugs{Logs: exact.Faults{OldDecisions: true}}},
 	} {
 		t.Run(x.fault, func(t *testing.T) {
-			if x.kind.changes && shortRun < 100 && !*plantedToo {
+			if x.kind.changes && raceDetector && !*plantedToo {
 				t.Skip("too slow under the race detector: -planted has it run")
 			}
 			x.kind.script = x.play

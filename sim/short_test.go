@@ -1,6 +1,17 @@
-//go:build !race
-
 package sim
 
+import (
+	"flag"
+	"os"
+	"testing"
+)
+
 // shortRun is how many seeds `go test` runs.
-const shortRun = 200
+var shortRun = 200
+
+func TestMain(m *testing.M) {
+	if flag.Parse(); testing.Short() || raceDetector { // which makes them take ten times as long
+		shortRun = 4
+	}
+	os.Exit(m.Run())
+}
