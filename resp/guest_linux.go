@@ -16,6 +16,7 @@ type Carried struct {
 	socket
 	l         *loop
 	g         Guest
+	neighbour bool        // it comes from this machine
 	soon      atomic.Bool // a call of Flush is due
 	readBytes int         // number of bytes that Read has returned in this round
 	out       []byte      // written, and not sent yet
@@ -43,8 +44,11 @@ func (s *Server) Carry(nc net.Conn, g Guest) *Carried {
 	if fd < 0 {
 		return nil
 	}
-	nc.Close()
-	return &Carried{l: l, g: g, socket: socket{fd: fd, events: unix.EPOLLIN}}
+	c := &Carried{l: l, g: g, socket: socket{fd: fd, events: unix.EPOLLIN}, neighbour: isLocal(nc.RemoteAddr())}
+	if nc.Close(); c.neighbour {
+		s.crew.neighbours.Add(1)
+	}
+	return c
 }
 
 // Begin starts the calls to the guest. It must be called exactly once.
@@ -138,9 +142,13 @@ func (c *Carried) end(err error) {
 		unix.Close(c.fd)
 	}
 	c.mu.Unlock()
-	if !closed {
-		c.g.Gone(err)
+	if closed {
+		return
 	}
+	if c.neighbour {
+		c.l.srv.crew.neighbours.Add(-1)
+	}
+	c.g.Gone(err)
 }
 
 // Soon makes the loop call Flush at the end of its round.
