@@ -404,10 +404,13 @@ func (q *outQueue) write(to func([]byte) (int, error), done func([]byte)) (sent 
 		}
 		q.held -= cap(first)
 		done(first)
-		q.chunks[0] = nil
-		q.chunks, q.pos = q.chunks[1:], 0
+		if q.chunks[0], q.pos = nil, 0; cap(q.chunks) == 1 { // the usual list, which is used again
+			q.chunks = q.chunks[:0]
+		} else {
+			q.chunks = q.chunks[1:]
+		}
 	}
-	if q.size == 0 {
+	if q.size == 0 && (len(q.chunks) > 0 || cap(q.chunks) > 1) {
 		*q = outQueue{}
 	}
 	return sent, err
