@@ -3,8 +3,9 @@ package slotlog
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 
-	"github.com/rldb/rldb/record"
+	"github.com/zeebo/xxh3"
 )
 
 // Change is the change of one entry of a slot. Followers store changes and run no commands, so commands may depend on
@@ -20,7 +21,7 @@ type Change struct {
 	Meta    [16]byte
 
 	edits               bool
-	crc                 uint32
+	sum                 uint32
 	head, start, middle []byte // start is the whole value, unless this is an edit
 	kept, trailing      int
 }
@@ -58,19 +59,39 @@ func AppendChange(b []byte, space uint8, name []byte, meta *[16]byte, old, head,
 	n := commonStart(was, is)
 	trailing := commonEnd(was[n:], is[n:])
 	b = append(AppendBytes(append(b, edit, space), name), meta[:]...)
-	b = binary.AppendUvarint(b, uint64(record.Checksum(body)^record.Checksum(head)))
+	b = binary.LittleEndian.AppendUint32(b, editSum(head, body))
 	b = AppendBytes(AppendBytes(b, head), body[:header])
 	b = binary.AppendUvarint(b, uint64(n))
 	return binary.AppendUvarint(AppendBytes(b, is[n:len(is)-trailing]), uint64(trailing))
 }
 
-// step is the number of bytes that are compared at once.
-const step = 64
+// editSum returns the checksum of a value with a head and a body.
+func editSum(head, body []byte) uint32 {
+	sum := xxh3.Hash(head)
+	for ; len(body) > 0; body = body[min(len(body), sumStep):] {
+		sum = bits.RotateLeft64(sum, 1) ^ xxh3.Hash(body[:min(len(body), sumStep)])
+	}
+	return uint32(sum)
+}
 
+const (
+	// sumStep bounds the bytes that are summed at once, because the scheduler cannot interrupt that.
+	sumStep = 1 << 20
+	// step is the number of bytes that are compared at once, before words are.
+	step = 256
+)
+
+// commonStart returns the number of equal bytes at the start of a and b.
 func commonStart(a, b []byte) (n int) {
 	most := min(len(a), len(b))
+	a, b = a[:most], b[:most]
 	for n+step <= most && bytes.Equal(a[n:n+step], b[n:n+step]) {
 		n += step
+	}
+	for ; n+8 <= most; n += 8 {
+		if x := binary.LittleEndian.Uint64(a[n:n+8]) ^ binary.LittleEndian.Uint64(b[n:n+8]); x != 0 {
+			return n + bits.TrailingZeros64(x)/8
+		}
 	}
 	for n < most && a[n] == b[n] {
 		n++
@@ -78,21 +99,30 @@ func commonStart(a, b []byte) (n int) {
 	return n
 }
 
-func commonEnd(a, b []byte) (n int) {
+// commonEnd returns the number of equal bytes at the end of a and b.
+func commonEnd(a, b []byte) int {
 	most := min(len(a), len(b))
-	for n+step <= most && bytes.Equal(a[len(a)-n-step:len(a)-n], b[len(b)-n-step:len(b)-n]) {
-		n += step
+	a, b = a[len(a)-most:], b[len(b)-most:]
+	n := most // the bytes from here on are equal
+	for n >= step && bytes.Equal(a[n-step:n], b[n-step:n]) {
+		n -= step
 	}
-	for n < most && a[len(a)-n-1] == b[len(b)-n-1] {
-		n++
+	for ; n >= 8; n -= 8 {
+		if x := binary.LittleEndian.Uint64(a[n-8:n]) ^ binary.LittleEndian.Uint64(b[n-8:n]); x != 0 {
+			return most - n + bits.LeadingZeros64(x)/8
+		}
 	}
-	return n
+	for n > 0 && a[n-1] == b[n-1] {
+		n--
+	}
+	return most - n
 }
 
 // Change reads a change.
 func (r *Reader) Change(c *Change) {
 	kind := r.Below(changeKinds)
-	*c = Change{Space: uint8(r.Below(128)), Name: r.Bytes(), Removes: kind == removal, edits: kind == edit}
+	*c = Change{} // then set each field, because a literal would be built elsewhere and copied
+	c.Space, c.Name, c.Removes, c.edits = uint8(r.Below(128)), r.Bytes(), kind == removal, kind == edit
 	if c.Removes {
 		return
 	}
@@ -101,7 +131,7 @@ func (r *Reader) Change(c *Change) {
 		c.start = r.Bytes()
 		return
 	}
-	c.crc, c.head, c.start = uint32(r.Number()), r.Bytes(), r.Bytes()
+	c.sum, c.head, c.start = r.fixed32(), r.Bytes(), r.Bytes()
 	c.kept, c.middle, c.trailing = r.Below(maxValue), r.Bytes(), r.Below(maxValue)
 }
 
@@ -121,7 +151,7 @@ func (c *Change) Value(old, buf []byte) (value, _ []byte, ok bool) {
 	buf = append(append(append(buf, c.head...), c.start...), old[from:from+c.kept]...)
 	buf = append(append(buf, c.middle...), old[len(old)-c.trailing:]...)
 	value = buf[at:]
-	return value, buf, record.Checksum(value[len(c.head):])^record.Checksum(c.head) == c.crc
+	return value, buf, editSum(c.head, value[len(c.head):]) == c.sum
 }
 
 // Size returns the length of the new value.

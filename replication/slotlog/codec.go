@@ -55,6 +55,10 @@ func (r *Reader) Number() uint64 {
 
 // Below reads a uvarint that must be below a limit.
 func (r *Reader) Below(limit int) int {
+	if b := r.b[r.at:]; len(b) > 0 && int(b[0]) < min(limit, 0x80) { // most are small
+		r.at++
+		return int(b[0])
+	}
 	n := r.Number()
 	if n >= uint64(limit) {
 		r.fail()
@@ -67,7 +71,14 @@ func (r *Reader) Below(limit int) int {
 func (r *Reader) Count() int { return r.Below(len(r.b) - r.at) }
 
 // Bytes reads a length and so many bytes.
-func (r *Reader) Bytes() []byte { return r.take(r.Count()) }
+func (r *Reader) Bytes() []byte {
+	if b := r.b[r.at:]; len(b) > 0 && b[0] < 0x80 && int(b[0]) < len(b) { // most are short
+		end := 1 + int(b[0])
+		r.at += end
+		return b[1:end:end]
+	}
+	return r.take(r.Count())
+}
 
 func (r *Reader) take(n int) []byte {
 	from := r.at
@@ -83,6 +94,13 @@ func (r *Reader) take(n int) []byte {
 func (r *Reader) Fixed() uint64 {
 	if b := r.take(8); b != nil {
 		return binary.LittleEndian.Uint64(b)
+	}
+	return 0
+}
+
+func (r *Reader) fixed32() uint32 {
+	if b := r.take(4); b != nil {
+		return binary.LittleEndian.Uint32(b)
 	}
 	return 0
 }
