@@ -97,9 +97,19 @@ func (h *heap) cells(r ref, n int) table {
 
 func (h *heap) pointer(r ref) unsafe.Pointer { return h.area(r).object(r.index()) }
 
-// fits reports whether an entry of n bytes would get an object of the same size as r.
+// Entries of slackFrom to maxEntry bytes that shrink keep their objects until 1/slackShare of these is unused. Pages of
+// collections grow and shrink by turns, and would otherwise move at most changes.
+const (
+	slackFrom  = 256
+	slackShare = 6
+)
+
+// fits reports whether an entry of n bytes may stay in object r.
 func (h *heap) fits(r ref, n int) bool {
 	size := int(h.area(r).size)
+	if size >= slackFrom && size <= maxEntry {
+		return n <= size && size-n <= size/slackShare
+	}
 	if c := entryClass(n); c != bigClass {
 		return c.bytes() == size
 	}

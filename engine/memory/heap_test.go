@@ -11,6 +11,21 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
+func TestShrunkEntryKeepsItsObject(t *testing.T) {
+	a := newArena(math.MaxInt64)
+	defer a.release()
+	h := heap{arena: a, slabs: 1}
+	for _, x := range []struct {
+		from, to int
+		want     bool
+	}{{1024, 1024, true}, {1024, 860, true}, {1024, 850, false}, {1024, 1025, false}, {128, 112, false}, {300_000, 280_000, false}} {
+		r, err := h.newEntry(x.from)
+		if err != nil || h.fits(r, x.to) != x.want {
+			t.Errorf("from %d to %d bytes: want %v; error %v", x.from, x.to, x.want, err)
+		}
+	}
+}
+
 // TestHeap allocates and frees at random, and checks that live objects keep their bytes and the
 // heap its invariants.
 func TestHeap(t *testing.T) {
