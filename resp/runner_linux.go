@@ -309,7 +309,7 @@ func (r *runner) yield(now time.Duration) {
 	}
 }
 
-const yieldEvery = 4 * time.Millisecond
+const yieldEvery = 8 * time.Millisecond
 
 // immediate is the longest duration of a wait that found something ready.
 const immediate = 3 * time.Microsecond
