@@ -38,15 +38,15 @@ func (l *Log) sweepLoop() {
 			others, epoch = others[:0], e
 		}
 		var due []dueSlot
-		for n := range uint16(engine.Slots) {
-			switch spaces := l.logged.TakeDue(n, now); {
-			case spaces == nil, isOthers[n]:
+		l.logged.TakeDue(now, func(n uint16, spaces []uint8) {
+			switch {
+			case isOthers[n]:
 			case l.first(v, n, nil) == v.Self:
 				due = append(due, dueSlot{n, spaces})
 			default:
 				others, isOthers[n] = append(others, n), true
 			}
-		}
+		})
 		_ = task.Each(l.ctx, t, sweepWorkers, due, func(_ context.Context, x dueSlot) error {
 			if l.slot(x.n).sweep(t, x.spaces) != nil {
 				l.logged.AllDueBy(x.n, l.now()+sweepRetry)

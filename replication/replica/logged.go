@@ -64,8 +64,9 @@ type Logged struct {
 	store *Store // for the values. It has no goroutine, because only the log may change them
 	life  int64  // of a claim, in ms
 
-	used    [engine.Slots]atomic.Bool     // the slot has had a log since the start
-	due     [engine.Slots][2]atomic.Int64 // of the keys, and of other entries: see TakeDue
+	used    [engine.Slots]atomic.Bool // the slot has had a log since the start
+	due     [engine.Slots][2]dueTime  // of the keys, and of other entries: see TakeDue
+	anyDue  dueTime                   // of all slots
 	claims  atomic.Int64
 	garbage atomic.Int64 // removed collections that still have pages
 
@@ -181,18 +182,25 @@ func (l *Logged) Size(slot uint16) (n int64) {
 	return n
 }
 
-// TakeDue returns the spaces in which a slot may have entries that are due at now: see Item. It returns them no more until
-// the next call of DueBy.
-func (l *Logged) TakeDue(slot uint16, now int64) []uint8 {
-	take := func(due *atomic.Int64) bool { return due.Load() <= now && due.Swap(never) <= now }
-	var spaces []uint8
-	if take(&l.due[slot][0]) {
-		spaces = slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return !isKeys(s) })
+// TakeDue calls f with each slot that may have entries that are due at now, and with their spaces: see Item. It reports
+// them no more until the next call of DueBy.
+func (l *Logged) TakeDue(now int64, f func(slot uint16, spaces []uint8)) {
+	if !l.anyDue.take(now) {
+		return
 	}
-	if take(&l.due[slot][1]) {
-		spaces = append(spaces, claimSpace, garbageSpace)
+	for slot := range uint16(engine.Slots) {
+		var spaces []uint8
+		keys, others := &l.due[slot][0], &l.due[slot][1]
+		if keys.take(now) {
+			spaces = slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return !isKeys(s) })
+		}
+		if others.take(now) {
+			spaces = append(spaces, claimSpace, garbageSpace)
+		}
+		if l.anyDue.lower(min(keys.Load(), others.Load())); spaces != nil {
+			f(slot, spaces)
+		}
 	}
-	return spaces
 }
 
 // AllDueBy notes that any entry of a slot may be due at a time.
@@ -203,8 +211,8 @@ func (l *Logged) AllDueBy(slot uint16, at int64) {
 
 // DueBy notes that a slot has an entry in a space that is due at a time.
 func (l *Logged) DueBy(slot uint16, space uint8, at int64) {
-	due := &l.due[slot][one(!isKeys(space))]
-	for d := due.Load(); d > at && !due.CompareAndSwap(d, at); d = due.Load() {
+	if l.due[slot][one(!isKeys(space))].lower(at) {
+		l.anyDue.lower(at)
 	}
 }
 

@@ -73,6 +73,7 @@ type Store struct {
 	// random is the source of further actors.
 	random func() uint64
 	slots  [regions]slot
+	due    dueTime                       // of all slots
 	used   [regions/64 + 1]atomic.Uint64 // see Used
 	far    atomic.Pointer[farthest]      // see Mint; nil if it is not needed yet
 
@@ -122,7 +123,7 @@ type Store struct {
 type slot struct {
 	// due is at or before the time at which the sweep must process the slot; never: there is
 	// nothing to do.
-	due atomic.Int64
+	due dueTime
 	// changed counts the keys that appear or disappear, and serves as the version of missing keys. In
 	// a replicated store it counts every change.
 	changed atomic.Uint64
@@ -322,12 +323,8 @@ func (s *Store) Commit(pos engine.Position) error {
 }
 
 func (s *Store) dueBy(r region, at int64) {
-	due := &s.slots[r].due
-	for {
-		d := due.Load()
-		if d <= at || due.CompareAndSwap(d, at) {
-			return
-		}
+	if s.slots[r].due.lower(at) {
+		s.due.lower(at)
 	}
 }
 

@@ -89,13 +89,18 @@ func (w *sweeper) timedRound(until time.Time) {
 func (w *sweeper) round(late func() bool) {
 	s := w.store
 	now := s.clock.Milli() // read the clock again only after work, because 16384 reads are expensive
+	if !s.due.take(now) {
+		return
+	}
 	for range regions {
 		r := w.next
 		w.next = (w.next + 1) % regions
-		if s.slots[r].due.Load() > now {
+		if at := s.slots[r].due.Load(); at > now {
+			s.due.lower(at)
 			continue
 		}
 		if !w.region(r) || late() {
+			s.due.lower(0) // the other slots were not looked at
 			break
 		}
 		now = s.clock.Milli()
