@@ -115,8 +115,7 @@ func (j *Job) take(s *slot) {
 func (l *Log) start(n uint16, j *Job) {
 	s := l.slot(n)
 	j.s, j.since = s, l.ticks.Load()
-	s.open.Add(1)
-	full := l.open.Add(1) > maxOpen && j.op != opOutcome
+	full := s.opened() > maxOpen && j.op != opOutcome
 	s.mu.Lock()
 	if s.writing.add(j, 1); full {
 		s.mu.Unlock()

@@ -3,6 +3,7 @@ package exact
 import (
 	"context"
 	"log/slog"
+	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -93,13 +94,14 @@ type Log struct {
 	logged *replica.Logged
 	tick   time.Duration
 
-	view  atomic.Pointer[View]
-	epoch atomic.Uint64 // grows with each view, and whenever a member stops answering
-	slots [engine.Slots / pageSlots]atomic.Pointer[[pageSlots]slot]
-	lost  [engine.Slots]atomic.Bool // see slotlog.State.Lost
-	life  atomic.Uint64             // see slotlog.Request.Fresh
-	saved atomic.Pointer[saved]
-	ready atomic.Bool // the states are loaded, and belong to the view's cluster
+	view    atomic.Pointer[View]
+	epoch   atomic.Uint64 // grows with each view, and whenever a member stops answering
+	slots   [engine.Slots / pageSlots]atomic.Pointer[[pageSlots]slot]
+	lost    [engine.Slots]atomic.Bool        // see slotlog.State.Lost
+	watched [engine.Slots / 64]atomic.Uint64 // the set of the slots that may have jobs or recent writes
+	life    atomic.Uint64                    // see slotlog.Request.Fresh
+	saved   atomic.Pointer[saved]
+	ready   atomic.Bool // the states are loaded, and belong to the view's cluster
 
 	wanted atomic.Bool // somebody needs the logs switched on
 	agreed atomic.Bool // all members want that for strings, too
@@ -373,14 +375,28 @@ func (l *Log) tickLoop() {
 // watch ends the jobs that have waited for too long, and lets the others try again.
 func (l *Log) watch() {
 	l.watchBatches()
-	if l.open.Load() == 0 && l.kept.Load() == 0 {
-		return
-	}
-	for s := range l.each {
-		if s.open.Load() > 0 || s.keeps.Load() {
-			s.watch()
+	for i := range l.watched {
+		for set := l.watched[i].Swap(0); set != 0; set &= set - 1 {
+			if s := l.slot(uint16(64*i + bits.TrailingZeros64(set))); s.open.Load() > 0 || s.keeps.Load() {
+				s.haveWatched()
+				s.watch()
+			}
 		}
 	}
+}
+
+// haveWatched makes the next tick look at the slot. It must be called after the slot has got a job or recent writes.
+func (s *slot) haveWatched() {
+	if set, bit := &s.l.watched[s.n/64], uint64(1)<<(s.n%64); set.Load()&bit == 0 {
+		set.Or(bit)
+	}
+}
+
+// opened counts a job that has begun, and returns the number of those of all slots.
+func (s *slot) opened() int64 {
+	s.open.Add(1)
+	s.haveWatched()
+	return s.l.open.Add(1)
 }
 
 // watchMembers starts a survey if a member has come or gone. It returns those that answer.

@@ -98,8 +98,7 @@ func TestOutcomeFromADeposedLeader(t *testing.T) {
 				l.newJob(opRemove, nil, 0, func(*Job, error) {}),
 			} {
 				j.s = s
-				s.open.Add(1)
-				l.open.Add(1)
+				s.opened()
 				s.lead.seq++
 				s.lead.wait(j, &slotlog.Request{Kind: kinds[i], Version: s.state.Version})
 			}

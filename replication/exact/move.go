@@ -193,8 +193,7 @@ func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool,
 	err = awaitErr(t, func(done func(error)) {
 		j := s.l.newJob(opWait, nil, 0, func(_ *Job, err error) { done(err) })
 		j.s = s
-		s.open.Add(1)
-		s.l.open.Add(1)
+		s.opened()
 		l.publish(j, journal)
 	})
 	if err == nil { // the plain values must not go before this node's part of the quorum is durable

@@ -35,6 +35,7 @@ func (s *slot) remember(r *slotlog.Request) {
 	case n == 0:
 		s.recent = []chunk{{}}
 		s.keeps.Store(true)
+		s.haveWatched()
 	case len(s.recent[n-1].requests)+r.MaxSize() <= chunkBytes:
 		before = cap(s.recent[n-1].requests)
 	case r.MaxSize() > chunkBytes/2:

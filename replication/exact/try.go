@@ -26,8 +26,7 @@ func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool 
 		s.endTurn()
 		return false
 	}
-	s.open.Add(1)
-	l.open.Add(1)
+	s.opened()
 	j.ran(t.Pos(), nil)
 	return true
 }

@@ -32,7 +32,8 @@ func anybody(*Voter) bool { return true }
 // Whole reports whether all owners have answered.
 func (all Voters) Whole(o *Owners) bool {
 	vote := all.votes(anybody)
-	return !slices.ContainsFunc(o.All(), func(id ring.ID) bool { return vote(id) == None })
+	silent := func(id ring.ID) bool { return vote(id) == None && !slices.Contains(o.Gone, id) }
+	return !slices.ContainsFunc(o.First, silent) && !slices.ContainsFunc(o.Second, silent)
 }
 
 // Elect returns who can lead after the voters have promised a term to the first of them, the candidate. ok is false if
