@@ -44,15 +44,12 @@ func (w *worker) looseKinds(cl *client, n int) looseKind {
 // run alone, because the later one would have to wait for the bundle.
 func (a *ahead) sort(i int, most looseKind) {
 	h, args := &a.hints[i], a.cmds[i]
-	switch r := h.row; {
-	case h.bundles() && most == exactWrite:
+	if h.bundles() && most == exactWrite {
 		h.loose = exactWrite
 		return
-	case !h.joins || r.has(typed):
-	case r.has(readonly):
-		h.loose = plainRead
-	case most >= plainWrite && r.isOverwrite(args) && wordBytes(args) <= coordinator.MaxQuick:
-		h.loose = plainWrite
+	}
+	if kind := h.plainKind(args); kind <= most {
+		h.loose = kind
 	}
 	for n := i - 1; n >= 0; n-- {
 		if before := &a.hints[n]; before.key.Hash == h.key.Hash {
@@ -60,6 +57,18 @@ func (a *ahead) sort(i int, most looseKind) {
 			return
 		}
 	}
+}
+
+// plainKind returns the kind of a command that does not look before it writes.
+func (h *hint) plainKind(args [][]byte) looseKind {
+	switch r := h.row; {
+	case !h.joins || r.has(typed):
+	case r.has(readonly):
+		return plainRead
+	case r.isOverwrite(args) && wordBytes(args) <= coordinator.MaxQuick:
+		return plainWrite
+	}
+	return notLoose
 }
 
 // beginsLoose reports whether command i and the next one may be members of a loose bundle.
@@ -151,25 +160,36 @@ func (x *started) Part(i int) *coordinator.Call {
 	m, c := &b.members[i], &p.call
 	*c = x.call
 	c.row, c.args, c.keys, c.bundle, c.txn = m.row, b.words[m.from:m.to], p.few.keys[:], nil, p.txn
-	c.w, c.opened, c.events, c.failed = resp.NewWriter(c.w.Proto(), nil), nil, nil, false
+	c.opened, c.events, c.failed = nil, nil, false
+	from, written := &x.request, x.request.Written
+	if len(x.shares) == 0 {
+		c.w = resp.NewWriter(c.w.Proto(), nil)
+		x.parts.add(p)
+	} else if x.handOver(i, p); written != nil {
+		written = c.cl.written
+	}
+	k := b.keyOf(i, c.database)
+	k.Name = c.args[c.row.first]
 	p.txn.Reset(c.srv.store, c.mode(), c.now, p)
-	p.txn.Key(b.keyOf(i, c.database))
+	p.txn.Key(k)
 	p.txn.Origin = x.txn.Origin
 	p.txn.TouchOnly(b.touch)
 	p.txn.Begin(p)
-	from := &x.request
 	p.request = coordinator.Call{
-		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: from.Written, Anywhere: from.Anywhere,
+		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: written, Anywhere: from.Anywhere,
 		Collections: c.row.has(typed),
 	}
 	if from.Overwrite && !x.call.failed { // an overwrite that only sends the record again does not decide
 		c.w.Raw(x.call.w.Bytes()[b.startOf(i):m.end])
 	}
-	x.parts.open.Add(1)
-	x.parts.mu.Lock()
-	defer x.parts.mu.Unlock()
-	x.parts.all = append(x.parts.all, p)
 	return &p.request
+}
+
+func (x *parts) add(p *started) {
+	x.open.Add(1)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.all = append(x.all, p)
 }
 
 // startOf returns where the reply of member i starts.

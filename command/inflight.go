@@ -47,6 +47,8 @@ type inflight struct {
 	keys      []pendingKey
 	reply     int    // size of the largest recent reply
 	unbundled int    // commands that must not begin a loose bundle
+	unshared  int    // commands that must not be shares
+	shares    bool   // the only one is a share, which all others wait for
 	queued    bool   // the session's next command waits for all running commands,
 	waitFor   uint64 // or only for those on the key with this hash, if it is not 0
 }
@@ -82,7 +84,7 @@ func (s *Server) overwrites(r *row, args [][]byte) bool {
 
 // mustDrain reports whether a command must wait for all running commands, whatever its keys are.
 func (f *inflight) mustDrain(kind overlapKind, mixed bool) bool {
-	return len(f.keys) > 0 && kind != f.kind && (!mixed || kind == noOverlap)
+	return f.shares || len(f.keys) > 0 && kind != f.kind && (!mixed || kind == noOverlap)
 }
 
 // blockingKey reports whether a command must wait for a running command on one of its keys, and
@@ -158,11 +160,11 @@ func (cl *client) admit(x *started) bool {
 	return true
 }
 
-// complete removes a command that has completed.
-func (cl *client) complete(x *started) {
+// complete removes a command that has completed with a reply of a size. x is nil for a share.
+func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
 	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
-	f.reply = max(x.call.w.Len(), f.expectedReply()/2, 1)
+	f.reply = max(size, f.expectedReply()/2, 1)
 	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false, false)) {
 		f.queued = false
 		cl.s.Resume()

@@ -34,11 +34,13 @@ type started struct {
 	request   coordinator.Call        // in a cluster
 	next      atomic.Pointer[started] // the read that follows this one; the command itself after its end
 	arrival   uint64                  // number of the session's input that contained the command
-	shares    bool                    // this read may use the result of the previous one
+	reuses    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
 	bundle    *bundle                 // memory for that of the call; may be nil
 	parts     parts                   // of a loose bundle
 	whole     *started                // the bundle that this command is a part of, or nil
+	shares    []*share                // of the members of a mixed bundle; nil for those that are parts
+	replies   resp.Writer             // of these members
 	member    int                     // its index there
 
 	// The first memory of buf, args and keys, and of the open collections.
@@ -93,14 +95,19 @@ func (w *worker) start(c *call) {
 		w.ahead.next += len(b.members) - 1
 		c.cl.last.Store(b.members[len(b.members)-1].row)
 	}
-	x.call.inCluster(&x.request, x, x, x.call.flags())
+	if x.prepare(); !x.follow(before) {
+		w.srv.coordinator.Start(&x.request)
+	}
+}
+
+// prepare sets the request for the coordinator.
+func (x *started) prepare() {
+	c := &x.call
+	c.inCluster(&x.request, x, x, c.flags())
 	x.request.Overwrite = c.row.isOverwrite(c.args)
 	if c.bundle != nil && c.bundle.loose != notLoose {
 		x.request.Parts = x
 		x.parts.open.Store(1)
-	}
-	if !x.follow(before) {
-		w.srv.coordinator.Start(&x.request)
 	}
 }
 
@@ -127,13 +134,13 @@ func (x *started) follow(before *started) bool {
 	if before == nil {
 		return false
 	}
-	x.shares = before.arrival == x.arrival && before.request.Quorum == x.request.Quorum
+	x.reuses = before.arrival == x.arrival && before.request.Quorum == x.request.Quorum
 	return before.next.CompareAndSwap(nil, x)
 }
 
 // proceed starts a read after the one that it follows has ended.
 func (x *started) proceed(found coordinator.Found) {
-	if x.shares {
+	if x.reuses {
 		x.request.Known = found
 	}
 	x.call.srv.coordinator.Start(&x.request)
@@ -268,6 +275,10 @@ func (x *started) Done(t *replica.Txn) {
 
 // leave gives the command back to the session's turn.
 func (x *started) leave() {
+	if len(x.shares) > 0 {
+		x.leaveMixed()
+		return
+	}
 	if x.whole != nil {
 		x = x.whole
 	}
@@ -294,7 +305,7 @@ func (x *started) finish() bool {
 		x.takeParts()
 	}
 	if x.overlaps {
-		c.cl.complete(x)
+		c.cl.complete(x, c.w.Len())
 	}
 	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
 		c.bundle.executed(c, took)
@@ -314,12 +325,16 @@ func (x *started) finish() bool {
 
 // free keeps x for reuse, unless it refers to much memory.
 func (w *worker) free(x *started) {
-	if len(w.spare) == keepStarted || x.kept != nil || cap(x.buf) > keepArgs || cap(x.args) > keepWords {
+	if len(w.spare) == keepStarted || x.kept != nil || cap(x.buf) > keepArgs || cap(x.args) > keepWords ||
+		cap(x.replies.Bytes()) > keepArgs {
 		return
 	}
 	clear(x.args)
+	clear(x.shares)
 	txn, buf, args, keys, ended, b := x.txn, x.buf, x.args, x.keys, x.ended, x.bundle
+	shares, replies := x.shares[:0], x.replies
 	*x = started{} // then set each field, because a literal would be built elsewhere and copied
 	x.txn, x.buf, x.args, x.keys, x.ended, x.bundle = txn, buf, args, keys, ended, b
+	x.shares, x.replies = shares, replies
 	w.spare = append(w.spare, spare{x, txn})
 }

@@ -71,12 +71,8 @@ func (w *worker) Flush(s *resp.Session) *resp.Gate {
 // Do implements resp.Worker.
 func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	w.begin()
-	c := &w.call
-	keys, pos, opened := c.keys[:0], c.pos[:0], c.opened[:0]
-	*c = call{} // then set each field, because a literal would be built elsewhere and copied
-	c.w, c.args, c.s, c.cl, c.wk, c.srv = s.Writer(), args, s, clientOf(s), w, w.srv
-	c.wall, c.view, c.keys, c.pos, c.opened = w.now(), w.srv.topology.Load(), keys, pos, opened
-	c.database = c.cl.database()
+	c := w.newCall(clientOf(s), args)
+	c.w, c.wall, c.database = s.Writer(), w.now(), c.cl.database()
 	if a := &w.ahead; a.next >= a.ready && a.next < len(a.hints) {
 		w.prefetch()
 	}
@@ -119,6 +115,16 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 		return w.doTracked(c, t)
 	}
 	return w.run(c)
+}
+
+// newCall resets the worker's call to a command of a client.
+func (w *worker) newCall(cl *client, args [][]byte) *call {
+	c := &w.call
+	keys, pos, opened := c.keys[:0], c.pos[:0], c.opened[:0]
+	*c = call{} // then set each field, because a literal would be built elsewhere and copied
+	c.args, c.s, c.cl, c.wk, c.srv = args, cl.s, cl, w, w.srv
+	c.view, c.keys, c.pos, c.opened = w.srv.topology.Load(), keys, pos, opened
+	return c
 }
 
 // run refuses a well-formed command, suspends it, queues it or executes it.
@@ -301,6 +307,9 @@ func (w *worker) noteSlow(c *call, took time.Duration) {
 // onKeys runs a command while its keys are locked. If that would have to wait for other nodes, for
 // a disk or for a large value, it starts the command, which ends later.
 func (w *worker) onKeys(c *call) resp.Verdict {
+	if w.srv.coordinator != nil && w.share(c) {
+		return resp.Done
+	}
 	if c.now, c.txn = w.srv.store.Now(c.wall), w.txn; w.srv.coordinator != nil {
 		w.gather(c)
 	}

@@ -110,7 +110,9 @@ func (l *pipelineLoad) work(t *testing.T, addr string, client int) {
 	defer retry.Stop()
 	for round := 0; !l.over.Load(); round++ {
 		<-retry.C
-		if x, err := dial(addr); err == nil {
+		if client%3 == 0 {
+			l.crowdWork(t, addr, round)
+		} else if x, err := dial(addr); err == nil {
 			l.round(t, x, fmt.Sprintf("own%d.%d.", client, round))
 			x.Close()
 		}
@@ -132,22 +134,28 @@ func (l *pipelineLoad) round(t *testing.T, x *conn, own string) {
 	if err != nil {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	for k := range n {
-		count, set, get := got[k], got[n+k], got[2*n+k]
-		if id := fmt.Sprint(k, " ", count.str()); count.errorCode() != "" {
-			clean = false
-		} else if l.acked[k].Add(1); l.seen[id] {
-			t.Errorf("LOST WRITE: two clients have got %s", id)
-		} else {
-			l.seen[id] = true
-		}
-		if set.errorCode() == "" && get.errorCode() == "" && get.str() != "v" {
-			t.Errorf("GET %s%d after its SET: %q", own, k, get.raw)
-		}
+		clean = l.check(t, k, fmt.Sprint(own, k), got[k], got[n+k], got[2*n+k]) && clean
 	}
 	if clean {
 		l.rounds.Add(1)
 	}
+}
+
+// check takes the replies to an INCR of counter k, and to a SET and a GET of a key. It reports whether the INCR has succeeded.
+func (l *pipelineLoad) check(t *testing.T, k int, key string, count, set, get frame) bool {
+	if set.errorCode() == "" && get.errorCode() == "" && get.str() != "v" {
+		t.Errorf("GET %s after its SET: %q", key, get.raw)
+	}
+	if count.errorCode() != "" {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	id := fmt.Sprint(k, " ", count.str())
+	if l.acked[k].Add(1); l.seen[id] {
+		t.Errorf("LOST WRITE: two clients have got %s", id)
+	}
+	l.seen[id] = true
+	return true
 }

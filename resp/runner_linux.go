@@ -25,6 +25,7 @@ type runner struct {
 	waits   time.Duration // the average of the last waits
 	parking parking
 	batch   batch
+	round   Round
 	gather  gathering
 	began   time.Duration // start of the last round, if it has served a request; otherwise 0
 
@@ -144,11 +145,28 @@ func (r *runner) handle(n int) {
 		c.event()
 	}
 	r.guests = emptied(r.guests)
+	r.giveTurns()
+}
+
+// giveTurns lets the clients of a round run their requests.
+func (r *runner) giveTurns() {
+	if len(r.turns) > 1 {
+		r.setRound(&r.round)
+	}
 	for some := range slices.Chunk(r.turns, prefetch.Items) {
 		r.glance(some)
 		for _, c := range some {
 			c.event(c.ready)
 		}
+	}
+	if r.setRound(nil); r.round.State != nil {
+		r.round.State.End()
+	}
+}
+
+func (r *runner) setRound(round *Round) {
+	for _, l := range r.loops {
+		l.win.round = round
 	}
 }
 

@@ -19,6 +19,7 @@ type window struct {
 	used int // parsed bytes of input, including empty commands after the last one
 
 	spare []*Later // used Laters that can be reused
+	round *Round   // see Session.Round
 }
 
 // keepLaters is the number of Laters that a window keeps for reuse, each with a buffer of at most

@@ -35,6 +35,12 @@ var (
 	errUnsynced   = &Error{"NOQUORUM the value is stored, but the key's leader has not confirmed it; it may still take effect"}
 )
 
+// IsTooLarge reports whether a call has failed because its changes do not fit into one write of the log.
+func IsTooLarge(err error) bool {
+	e, ok := err.(*Error)
+	return ok && e.Text == exact.ErrTooLarge.Text
+}
+
 // needsLog reports whether a call goes to the log at once.
 func (c *Coordinator) needsLog(x *Call) bool {
 	t := x.Txn

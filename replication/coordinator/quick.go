@@ -29,7 +29,7 @@ func (x *Call) part(i int) *Call {
 		return x
 	}
 	p := x.Parts.Part(i)
-	if x.number != 0 {
+	if x.number != 0 && p.Written == x.Written {
 		p.reserved = x.number + uint64(i)
 	}
 	return p

@@ -364,7 +364,7 @@ func (q *quickWrite) overwrite(x *Call) *overwrite {
 	q.c.begin()
 	w := newOverwrite(q.at(x.Txn.KeyAt(0).Slot), ownKeys(x.Txn), x.decide)
 	w.diverts = true
-	if w.copies.written, w.copies.number = q.written, q.number; q.parts != nil {
+	if w.copies.written, w.copies.number = x.Written, q.number; q.parts != nil {
 		w.copies.number = x.enter()
 	}
 	return w

@@ -21,6 +21,34 @@ type Written struct {
 		lacking engine.Position // the position of the newest write that cannot get them any more
 		newest  engine.Position // the greatest position of a write
 		waits   []*wait
+		heirs   []heir // learn of further copies of the newest write
+	}
+}
+
+// heir is a write of another Written: see Follow.
+type heir struct {
+	of     *Written
+	number uint64
+}
+
+// Follow adds the last write of another Written, which has ended, as the next write of this one. It is for a call that
+// has carried out the commands of several connections. slot is that of this connection's key. from may be nil.
+func (w *Written) Follow(from *Written, slot uint16) {
+	if from == nil {
+		return
+	}
+	from.mu.Lock()
+	defer from.mu.Unlock()
+	a := from.mu.last
+	if a.number == 0 {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.mu.started++
+	a.number, a.slot = w.mu.started, slot
+	if w.add(a); a.pending > 0 {
+		from.mu.heirs = append(from.mu.heirs, heir{w, a.number})
 	}
 }
 
@@ -158,6 +186,11 @@ func (w *Written) wrote(a acknowledged) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.add(a)
+}
+
+// add is wrote for a caller that holds mu.
+func (w *Written) add(a acknowledged) {
 	if a.pos != 0 {
 		w.mu.newest = max(w.mu.newest, a.pos)
 		if !w.settled(&a) {
@@ -190,9 +223,11 @@ func (w *Written) late(number uint64, ok bool) {
 	if w == nil {
 		return
 	}
+	var heirs []heir
 	w.change(func() {
 		if number == w.mu.last.number {
 			w.mu.last.reply(ok)
+			heirs = w.mu.heirs
 		}
 		i := slices.IndexFunc(w.mu.short, func(a acknowledged) bool { return a.number == number })
 		if i < 0 {
@@ -203,6 +238,9 @@ func (w *Written) late(number uint64, ok bool) {
 			w.mu.short = slices.Delete(w.mu.short, i, i+1)
 		}
 	})
+	for _, h := range heirs {
+		h.of.late(h.number, ok)
+	}
 }
 
 // copies follows the copies of one write on other nodes, for a Written.

@@ -60,3 +60,24 @@ func TestWritten(t *testing.T) {
 		t.Fatal(n, ended)
 	}
 }
+
+func TestWrittenFollows(t *testing.T) {
+	s := newSim(t, 7, three)
+	s.fixed = 1000
+	var shared, early, late Written
+	s.must(func(done func(error)) { s.nodes[0].setWith("k", "v", Call{Written: &shared}, done) })
+	early.Follow(&shared, 0)
+	if n, ended := early.Copies(); n != 1 || ended {
+		t.Fatal(n, ended)
+	}
+	told := false
+	early.Notify(2, func() { told = true })
+	s.run()
+	late.Follow(&shared, 0)
+	late.Follow(new(Written), 0) // it has written nothing
+	for _, w := range []*Written{&early, &late} {
+		if n, ended := w.Copies(); n != 2 || !ended || !told {
+			t.Error(n, ended, told)
+		}
+	}
+}

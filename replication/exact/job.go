@@ -22,13 +22,14 @@ var (
 	ErrNoMajority = &Error{"CLUSTERDOWN a majority of the nodes that own the key is needed, and cannot be reached; nothing was applied"}
 	// ErrInDoubt says that the command may have taken effect.
 	ErrInDoubt = &Error{"NOQUORUM the nodes that own the key did not confirm the write; it may still take effect, but only once"}
+	// ErrTooLarge says that the changes exceed MaxWrite.
+	ErrTooLarge = &Error{"ERR the value is too large for a cluster; nothing was applied"}
 	// ErrElsewhere ends a job that another node has sent, and that it must send to a third one, or run itself.
 	ErrElsewhere = errors.New("exact: this node does not lead the slot")
 
 	errLate     = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
 	errBusy     = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
 	errRestless = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
-	errTooLarge = &Error{"ERR the value is too large for a cluster; nothing was applied"}
 
 	errRetry   = errors.New("exact: try again in a moment")
 	errDeposed = errors.New("exact: this node does not lead the slot any more")

@@ -175,7 +175,7 @@ func (j *Job) ran(pos engine.Position, err error) {
 	case err != nil:
 		j.end(err)
 	case j.journal.TooLarge:
-		j.end(errTooLarge)
+		j.end(ErrTooLarge)
 	case j.journal.Unlogged != nil && j.moves == maxMoves:
 		j.end(errRestless)
 	case j.journal.Unlogged != nil:
