@@ -29,6 +29,7 @@ type member struct {
 	hash         uint64 // of its key
 	slot         uint16
 	failed       bool
+	idle         bool // it is known to have changed nothing
 	hits, misses int32
 }
 

@@ -125,7 +125,7 @@ func (x *started) Tried(i int, ok bool) {
 	} else if len(c.txn.Marked()) > 0 { // clients have begun to wait after unobserved has looked
 		x.parts.wake = append(x.parts.wake, c.srv.waits.placesOf(c.txn)...)
 	}
-	if m.end, m.failed = c.w.Len(), c.failed; i == x.Len()-1 {
+	if m.end, m.failed, m.idle = c.w.Len(), c.failed, c.txn.Changes() == 0; i == x.Len()-1 {
 		c.txn.Trim()
 	}
 }
@@ -172,7 +172,7 @@ func (x *started) Part(i int) *coordinator.Call {
 	k.Name = c.args[c.row.first]
 	p.txn.Reset(c.srv.store, c.mode(), c.now, p)
 	p.txn.Key(k)
-	p.txn.Origin = x.txn.Origin
+	p.txn.Origin = c.s.ID()
 	p.txn.TouchOnly(b.touch)
 	p.txn.Begin(p)
 	p.request = coordinator.Call{

@@ -12,8 +12,8 @@ import (
 )
 
 // The members of a mixed bundle come from different clients, each of which waits for one simple command. They are
-// collected during a round of the front end, and started at its end as a command of the first member's client. Each
-// client gets its reply by itself, so nobody waits for the part of another one.
+// collected during a round of the front end, and started at its end as a command of the first member's client. A part
+// becomes a command of its own client, so the others do not wait for it.
 
 // share is a client's command in a mixed bundle. Only the session's turn may use it, except between its start and the
 // Done of its Later.
@@ -36,6 +36,7 @@ type share struct {
 	pos          engine.Position
 	took         time.Duration
 	failed       bool
+	waited       bool // see coordinator.Call.Waited
 	hits, misses int32
 }
 
@@ -141,7 +142,9 @@ func (c *call) newShare(kind looseKind) *share {
 func (m *mixer) End() {
 	for i := 0; i < len(m.waiting); {
 		first := m.waiting[i]
-		inSlot := func(s *share) bool { return s.terms == first.terms && s.key.Slot == first.key.Slot }
+		inSlot := func(s *share) bool { // strings may do without the log where collections cannot
+			return s.key.Slot == first.key.Slot && s.terms == first.terms && s.row.has(typed) == first.row.has(typed)
+		}
 		if first.terms.kind == exactWrite && (!first.isLedHere() || slices.ContainsFunc(m.waiting[i+1:], inSlot)) {
 			m.start(notLoose, inSlot)
 		} else {
@@ -217,9 +220,11 @@ func (x *started) handOver(i int, p *started) {
 func (x *started) leaveMixed() {
 	c, b, t := &x.call, x.bundle, x.txn
 	srv, took := c.srv, time.Since(x.startedAt)
-	if coordinator.IsTooLarge(t.Err()) && len(x.shares) > 1 { // one of them is, and nothing was applied
-		for i := range x.shares {
-			srv.coordinator.Start(x.Part(i))
+	if len(x.shares) > 1 && (coordinator.IsTooLarge(t.Err()) || t.Err() == nil && c.failed) {
+		for i, s := range x.shares { // nothing was applied, perhaps because of only one member
+			if s != nil {
+				srv.coordinator.Start(x.Part(i))
+			}
 		}
 	}
 	if c.failed {
@@ -234,6 +239,8 @@ func (x *started) leaveMixed() {
 		s.err, s.pos, s.took, s.failed, s.hits, s.misses = t.Err(), t.Pos(), took, m.failed, m.hits, m.misses
 		if s.err == nil {
 			s.later.Writer().Raw(c.w.Bytes()[b.startOf(i):m.end])
+		}
+		if s.waited = x.request.Waited; s.err == nil && !m.failed && !m.idle {
 			s.cl.written.Follow(x.request.Written, s.key.Slot)
 		}
 		if i == 0 {
@@ -247,7 +254,7 @@ func (x *started) leaveMixed() {
 // finish does the rest of the command in the session's turn.
 func (s *share) finish() bool {
 	w, f, size := s.wk, &s.cl.inflight, s.later.Writer().Len()
-	if f.queued || s.part != nil {
+	if f.queued || s.part != nil || s.waited {
 		f.unshared = unsharedCommands
 	}
 	if w.begin(); s.part != nil {

@@ -124,6 +124,8 @@ type Call struct {
 	// Found is the result of a read of one key. Known is the result of another read with the same quorum, which began
 	// when this one had arrived already. If this node still has that version, no other node is asked.
 	Found, Known Found
+	// Waited is a result, too. It says that a read could not have this node's records at once.
+	Waited bool
 
 	// Collections says that the step is one on collections. Looks says that it must go the way of the commands that look
 	// before they write, even if it only reads.

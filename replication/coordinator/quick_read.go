@@ -54,6 +54,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	if c.store.TryRecords(&q.records) {
 		q.Done(&q.records)
 	} else {
+		x.Waited = true
 		c.store.StartRecords(&q.records, q)
 	}
 	return true
