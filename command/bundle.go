@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -216,14 +217,22 @@ func (b *bundle) put(l *letter) {
 // read reads what put has written.
 func (b *bundle) read(s *Server, database uint8, l *letter) {
 	b.members, b.words = b.members[:0], b.words[:0]
+	var r *row
+	var k engine.Key
+	var last [][]byte
 	for range l.upTo(len(l.words)) {
 		args := l.someWords()
-		if r := s.rowOf(args); r != nil && r.oneKey() && r.has(joins) {
-			k := replica.KeyIn(database, args[r.first])
-			b.add(r, args, &k)
-		} else {
-			l.bad = true
+		if len(args) == 0 || len(args) != len(last) || !bytes.Equal(args[0], last[0]) { // usually it is the same, and so is the key
+			r = s.rowOf(args)
 		}
+		if last = args; r == nil || !r.oneKey() || !r.has(joins) {
+			l.bad = true
+			continue
+		}
+		if name := args[r.first]; len(b.members) == 0 || !bytes.Equal(name, k.Name) {
+			replica.SetKey(&k, database, name)
+		}
+		b.add(r, args, &k)
 	}
 	if len(b.members) == 0 {
 		l.bad = true

@@ -83,7 +83,7 @@ func cmdSync(c *call) {
 			t.slots[d] = c.view.mine
 		}
 		if c.view == nil || d == 0 || c.view.advertised(replica.KeyIn(d, nil).Slot) {
-			t.requests[d] = c.request(forOne, d)
+			t.requests[d] = c.request(new(letter), forOne, d)
 			t.requests[d].numbers[1] = 2 // the protocol of the replies
 		}
 	}

@@ -28,7 +28,17 @@ type letter struct {
 
 var errLetter = errors.New("another node has sent a malformed command or result")
 
-func newLetter() *letter { return &letter{numbers: make([]byte, 0, 64), words: make([][]byte, 1, 8)} }
+func newLetter() *letter { return new(letter).reset() }
+
+// reset begins a new letter in the memory of l.
+func (l *letter) reset() *letter {
+	if l.words == nil {
+		l.numbers, l.words = make([]byte, 0, 64), make([][]byte, 1, 8)
+	}
+	clear(l.words)
+	l.numbers, l.words = l.numbers[:0], l.words[:1]
+	return l
+}
 
 func openLetter(words [][]byte) letter {
 	if len(words) == 0 {
@@ -121,8 +131,8 @@ const (
 )
 
 // request begins a request with what the other node must know of the client.
-func (c *call) request(kind int, database uint8) *letter {
-	l := newLetter()
+func (c *call) request(l *letter, kind int, database uint8) *letter {
+	l.reset()
 	l.put(kind, c.w.Proto(), int(database), bit(c.cl.marked(markNoTouch)))
 	l.putWord([]byte(c.cl.account.Load().Name))
 	return l
@@ -161,12 +171,15 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 // Words implements coordinator.Command.
 func (x *started) Words() [][]byte {
 	c := &x.call
+	if x.letter == nil {
+		x.letter = new(letter)
+	}
 	if c.bundle != nil {
-		l := c.request(forBundle, c.database)
+		l := c.request(x.letter, forBundle, c.database)
 		c.bundle.put(l)
 		return l.sealed()
 	}
-	l := c.request(forOne, c.database)
+	l := c.request(x.letter, forOne, c.database)
 	c.srv.putCommand(l, c.row, c.args)
 	return l.sealed()
 }
@@ -211,7 +224,7 @@ func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
 // Words implements coordinator.Command.
 func (k *waker) Words() [][]byte {
 	c := &k.call
-	l := c.request(forWoken, c.database)
+	l := c.request(new(letter), forWoken, c.database)
 	l.put(k.key, int(k.kind))
 	l.putWord([]byte(k.gone))
 	c.srv.putCommand(l, c.row, c.args)
@@ -231,7 +244,7 @@ var ping = [][]byte{[]byte("PING")}
 // Words implements coordinator.Command. Commands without keys run here, so others take their places.
 func (x *exec) Words() [][]byte {
 	c := &x.call
-	l := c.request(forExec, 0)
+	l := c.request(new(letter), forExec, 0)
 	l.put(bit(x.begun), len(x.queue), len(x.checks))
 	for _, k := range slices.SortedFunc(maps.Keys(x.watched), watchedKey.compare)[:len(x.checks)] {
 		l.put(int(k.database))
@@ -277,7 +290,7 @@ func atLeader(run handler) handler {
 			return
 		}
 		srv, database := c.srv, c.database
-		l := c.request(forDatabase, database)
+		l := c.request(new(letter), forDatabase, database)
 		_, args := copyWords(nil, nil, c.args)
 		srv.putCommand(l, c.row, args)
 		c.runJob(false, func(w *resp.Writer, _ bool) error { return srv.askLeader(w, database, l.sealed()) })

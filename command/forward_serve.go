@@ -38,6 +38,7 @@ type servedMemory struct {
 	txn       *replica.Txn
 	bundle    bundle
 	reply     []byte
+	result    letter
 	keys, pos []int
 }
 
@@ -51,6 +52,7 @@ func (x *served) free() {
 		return
 	}
 	clear(m.bundle.words)
+	m.result.reset()
 	m.reply, m.keys, m.pos = c.w.Bytes()[:0], c.keys[:0], c.pos[:0]
 	*x = served{}
 	x.memory = m
@@ -266,7 +268,7 @@ func (x *served) runOnDatabase() [][]byte {
 // result returns what takeResult or exec.Ran reads. It begins with the places at which the command has added elements
 // for clients of its own node. So that node serves them before it replies, as one that stands alone does.
 func (x *served) result(added []place) [][]byte {
-	c, l := x.call, newLetter()
+	c, l := x.call, x.memory.result.reset()
 	l.put(len(added))
 	for _, at := range added {
 		l.put(int(at.database), int(at.kind))

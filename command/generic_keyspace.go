@@ -120,7 +120,7 @@ func (c *call) flushCopies() {
 	var others [replica.Databases][][]byte // the requests for databases that other nodes may lead
 	for d := uint8(1); all && d < replica.Databases; d++ {
 		if view == nil || forwards || view.advertised(replica.KeyIn(d, nil).Slot) {
-			l := c.request(forDatabase, d)
+			l := c.request(new(letter), forDatabase, d)
 			srv.putCommand(l, srv.table.all["flushdb"], [][]byte{[]byte("FLUSHDB")})
 			others[d] = l.sealed()
 		}

@@ -37,6 +37,7 @@ type started struct {
 	reuses    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
 	bundle    *bundle                 // memory for that of the call; may be nil
+	letter    *letter                 // memory for the request to another node; may be nil
 	parts     parts                   // of a loose bundle
 	whole     *started                // the bundle that this command is a part of, or nil
 	shares    []*share                // of the members of a mixed bundle; nil for those that are parts
@@ -332,9 +333,12 @@ func (w *worker) free(x *started) {
 	clear(x.args)
 	clear(x.shares)
 	txn, buf, args, keys, ended, b := x.txn, x.buf, x.args, x.keys, x.ended, x.bundle
-	shares, replies := x.shares[:0], x.replies
+	shares, replies, letter := x.shares[:0], x.replies, x.letter
+	if letter != nil {
+		letter.reset()
+	}
 	*x = started{} // then set each field, because a literal would be built elsewhere and copied
 	x.txn, x.buf, x.args, x.keys, x.ended, x.bundle = txn, buf, args, keys, ended, b
-	x.shares, x.replies = shares, replies
+	x.shares, x.replies, x.letter = shares, replies, letter
 	w.spare = append(w.spare, spare{x, txn})
 }

@@ -144,7 +144,8 @@ func (s *slot) redirected(by, via ring.ID) {
 // send has another owner, or this node, run the first of some jobs.
 func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 	id := l.batchID.Add(1)
-	b := binary.AppendUvarint(binary.AppendUvarint(append(make([]byte, 0, 128*len(jobs)), kindRun, version), id), uint64(slot))
+	buffer := changeBuffers.Get().(*[]byte)
+	b := binary.AppendUvarint(binary.AppendUvarint(append((*buffer)[:0], kindRun, version), id), uint64(slot))
 	sent := 0
 	for _, j := range jobs {
 		before := len(b)
@@ -187,7 +188,10 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		x.lost = err != nil || r.End() != nil
 		done(x)
 	}
-	call(b)
+	if call(b); cap(b) <= parcelBytes {
+		*buffer = b
+		changeBuffers.Put(buffer)
+	}
 }
 
 // words returns the words of a job for another node.

@@ -66,7 +66,7 @@ const (
 	maxPendingBytes = 16 << 20
 )
 
-// changeBuffers has the memory in which jobs encode their changes, up to parcelBytes each.
+// changeBuffers has the memory in which jobs are encoded, or their changes, up to parcelBytes each.
 var changeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 func (l *leadership) full() bool {

@@ -126,7 +126,11 @@ func (b *Batch) jobDone() {
 		return
 	}
 	b.l.commit(slices.Max(append(b.pos, 0)), func(err error) {
-		var out []byte
+		size := 2 + len(ring.ID{})
+		for _, r := range b.results {
+			size += len(r)
+		}
+		out := make([]byte, 0, size)
 		if via := b.via.Load(); via != nil {
 			out = slotlog.AppendBytes(out, via[:])
 		} else {
