@@ -11,6 +11,9 @@ var aims = map[string]map[string]aim{
 		"kill -9, SETNX, defaults, no write to its keys": {atMost, 1},
 		"kill -9, our settings, no write to its keys":    {atMost, 1},
 		"pause, our settings, no write to its keys":      {atMost, 3},
+
+		"one queue, all three nodes beside its primary, depth 1":  {atLeast, 80},
+		"one queue, all three nodes beside its primary, depth 16": {atLeast, 80},
 	},
 	"redis-server": withExactAims(withCPUAims(map[string]aim{
 		"1,000,000 keys, SET, depth 1":  {atLeast, 0.95},
@@ -61,11 +64,16 @@ func withCPUAims(all map[string]aim) map[string]aim {
 
 // withExactAims adds the aims for the commands that go through the logs.
 func withExactAims(all map[string]aim) map[string]aim {
-	for _, command := range []string{"INCR", "HSET", "LPUSH", "LPOP", "ZADD"} {
+	for _, command := range []string{"SET", "GET", "INCR", "HSET", "LPUSH", "LPOP", "ZADD"} {
 		for depth, least := range map[int]float64{1: 0.75, 16: 0.6} {
-			all[fmt.Sprintf("3 nodes, %s, depth %d", command, depth)] = aim{atLeast, least}
-			all[fmt.Sprintf("3 nodes, redis-benchmark, %s, depth %d", command, depth)] = aim{atLeast, least}
-			all[fmt.Sprintf("3 nodes, %s, WAIT 1 after each, depth %d", command, depth)] = aim{atLeast, 1}
+			if command == "SET" || command == "GET" {
+				least = max(least, 0.65)
+			}
+			all[fmt.Sprintf("%s, %s, depth %d", exactStage, command, depth)] = aim{atLeast, least}
+			all[fmt.Sprintf("%s, redis-benchmark, %s, depth %d", exactStage, command, depth)] = aim{atLeast, least}
+			if command != "GET" {
+				all[fmt.Sprintf("%s, %s, WAIT 1 after each, depth %d", exactStage, command, depth)] = aim{atLeast, 1}
+			}
 		}
 	}
 	return all

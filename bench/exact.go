@@ -9,13 +9,18 @@ import (
 // exactCommands are measured in a cluster. KEY is a key of the keyspace with a suffix for the type, which keeps its slot.
 var exactCommands = []string{"INCR {KEY}c", "HSET {KEY}h field value", "LPUSH {KEY}l value", "LPOP {KEY}l", "ZADD {KEY}z 1 member"}
 
+const exactStage = "3 owners"
+
 // newCounter is a test of redis-benchmark in which each key is new.
 const newCounter = "INCR new:{tag}:__rand_int__:__rand_int__"
 
-// exact compares the commands that go through the log of a slot with those of Redis Cluster, on three nodes.
+// exact compares the commands that go through the log of a slot with those of Redis Cluster, on three nodes. The
+// clusters take turns in each row, because the speed of a shared machine changes from minute to minute.
 func exact(b *bench) []stage {
-	st := b.beside("3 nodes", b.opt.clusterKeys)
-	st.subjects, st.alone, st.prepare = append(b.rldbClusters(3), b.redisClusters(3)...), true, loadExact
+	st := b.beside(exactStage, b.opt.clusterKeys)
+	// With Redis Cluster's timeout, the nodes do not take the time between their turns for a failure.
+	st.subjects = append(b.rldbClusters(3, "--cluster-node-timeout", "15000"), b.redisClusters(3)...)
+	st.frozen, st.prepare = true, loadExact
 	for _, depth := range []int{1, 16} {
 		for _, name := range []string{"SET", "GET"} {
 			st.measures = append(st.measures, load{sets: name == "SET", depth: depth}.measurement(fmt.Sprintf("%s, depth %d", name, depth)))
@@ -30,20 +35,37 @@ func exact(b *bench) []stage {
 		}
 		for _, test := range []string{"SET", "GET", "INCR", "HSET", "LPUSH", "LPOP", "ZADD", newCounter} {
 			st.measures = append(st.measures, func(ctx context.Context, t *trial) error {
-				return t.benchmark(ctx, shape{test: test, depth: depth, cluster: true})
+				return t.clusterBenchmark(ctx, shape{test: test, depth: depth, cluster: true})
 			})
 		}
 	}
 	queue := b.beside("one queue", 1)
-	queue.subjects, queue.alone = b.rldbClusters(3), true
-	queue.prepare = func(context.Context, *trial) error { return nil }
-	for _, depth := range []int{1, 16} {
-		l := load{other: "LPUSH {KEY}l value", depth: depth, at: atPrimary}
-		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at its primary, depth %d", depth)))
-		l.at = atAll
-		queue.measures = append(queue.measures, l.measurement(fmt.Sprintf("clients at all three nodes, depth %d", depth)))
-	}
+	queue.subjects, queue.prepare = b.rldbClusters(3), func(context.Context, *trial) error { return nil }
+	queue.measures = []measurement{oneQueue(1), oneQueue(16)}
 	return []stage{st, queue}
+}
+
+// oneQueue compares clients at all nodes with clients at the primary of one queue.
+func oneQueue(depth int) measurement {
+	return func(ctx context.Context, t *trial) error {
+		var rates []float64
+		for i, where := range []string{"its primary", "all three nodes"} {
+			name := fmt.Sprintf("clients at %s, depth %d", where, depth)
+			l := load{other: "LPUSH {KEY}l value", depth: depth, at: atPrimary + placement(i)}
+			if err := l.measurement(name)(ctx, t); err != nil {
+				return err
+			}
+			for _, p := range t.results.row(t.name+", "+name, perSecond).result(t.c.name).Points {
+				if p.Round == t.round {
+					rates = append(rates, p.Value)
+				}
+			}
+		}
+		if len(rates) == 2 {
+			t.note(fmt.Sprintf("all three nodes beside its primary, depth %d", depth), "%", 100*rates[1]/rates[0])
+		}
+		return nil
+	}
 }
 
 // loadExact creates all keys, because the first command on a key costs more than later ones.
@@ -58,6 +80,10 @@ func loadExact(ctx context.Context, t *trial) error {
 	}
 	// redis-benchmark has keys of its own for each node, and draws them at random. This reaches 99 % of its counters.
 	if _, err := t.redisBenchmark(ctx, shape{test: "INCR", depth: 64, cluster: true}, 5*3*t.keys.n); err != nil {
+		return err
+	}
+	// Its queues must not run empty.
+	if _, err := t.redisBenchmark(ctx, shape{test: "LPUSH", depth: 64, cluster: true}, 20*t.keys.n); err != nil {
 		return err
 	}
 	return loadKeys(ctx, t)

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,10 +62,7 @@ func (t *trial) calibrate(ctx context.Context, s shape) error {
 			return err
 		}
 		all := rate * t.b.opt.run.Seconds()
-		if s.cluster { // it notices its end only four times a second
-			all *= 4
-		}
-		if float64(n) > all/10 && (!s.cluster || float64(n) > rate/3) {
+		if float64(n) > all/10 {
 			t.requests[s] = max(int(all), t.clients)
 			return nil
 		}
@@ -71,6 +71,40 @@ func (t *trial) calibrate(ctx context.Context, s shape) error {
 
 // redisBenchmark runs redis-benchmark once and returns the requests per second.
 func (t *trial) redisBenchmark(ctx context.Context, s shape, n int) (float64, error) {
+	out, err := output(ctx, t.c.dir, "redis-benchmark", t.benchmarkArgs(s, n)...)
+	if err != nil {
+		return 0, err
+	}
+	return parseRate(out, strings.Fields(s.test)[0])
+}
+
+// clusterBenchmark measures redis-benchmark --cluster. That takes its time in steps of 250 ms, so the rate is read from
+// the nodes' counters while it runs.
+func (t *trial) clusterBenchmark(ctx context.Context, s shape) error {
+	return t.observe(ctx, s.String(), func() (reading, error) {
+		counter := t.c.commandCounter()
+		defer counter.close()
+		first, err := counter.read(ctx)
+		if err != nil {
+			return reading{}, err
+		}
+		running, stop := context.WithCancel(ctx)
+		g := newGroup(ctx)
+		g.run(func() error {
+			if _, err := t.redisBenchmark(running, s, math.MaxInt32); running.Err() == nil {
+				return cmp.Or(err, errors.New("redis-benchmark has ended early"))
+			}
+			return nil
+		})
+		rate, last, err := counter.rate(g.ctx, first+1000, t.b.opt.run/4, t.b.opt.run)
+		stop()
+		r := reading{figures: []figure{{name: s.String(), unit: perSecond, value: rate}}, ops: float64(last - first)}
+		return r, cmp.Or(g.wait(), err)
+	})
+}
+
+// benchmarkArgs returns the arguments of redis-benchmark for n requests.
+func (t *trial) benchmarkArgs(s shape, n int) []string {
 	host, port, _ := strings.Cut(t.c.nodes[0].addr, ":")
 	args := []string{"-h", host, "-p", port, "--csv"}
 	for _, a := range []struct {
@@ -89,11 +123,7 @@ func (t *trial) redisBenchmark(ctx context.Context, s shape, n int) (float64, er
 	if len(words) == 1 {
 		words = []string{"-t", strings.ToLower(s.test)}
 	}
-	out, err := output(ctx, t.c.dir, "redis-benchmark", append(args, words...)...)
-	if err != nil {
-		return 0, err
-	}
-	return parseRate(out, strings.Fields(s.test)[0])
+	return append(args, words...)
 }
 
 // parseRate returns the requests per second of a test from the output of redis-benchmark --csv. It

@@ -187,6 +187,13 @@ func (c *cluster) addrs() []string {
 // used returns the addresses of the nodes that clients use.
 func (c *cluster) used() []string { return c.addrs()[:c.primaries] }
 
+// signal sends a signal to all nodes.
+func (c *cluster) signal(sig syscall.Signal) {
+	for _, pid := range c.pids() {
+		_ = syscall.Kill(pid, sig) // the next measurement notices a node that has ended
+	}
+}
+
 func (c *cluster) pids() []int {
 	var all []int
 	for _, srv := range c.nodes {

@@ -59,8 +59,8 @@ func (b *bench) rldbs(more ...string) (all []subject) {
 }
 
 // rldbClusters returns one cluster of n nodes, with N=3 R=2 W=2, for each of -rldb-args.
-func (b *bench) rldbClusters(n int) []subject {
-	all := b.rldbs("--cluster", "--n", "3", "--r", "2", "--w", "2", "--protected-mode", "no")
+func (b *bench) rldbClusters(n int, more ...string) []subject {
+	all := b.rldbs(append([]string{"--cluster", "--n", "3", "--r", "2", "--w", "2", "--protected-mode", "no"}, more...)...)
 	for i := range all {
 		alone := all[i].args
 		all[i].primaries, all[i].slots, all[i].formed = n, true, checkMaps

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"syscall"
 	"time"
 )
 
@@ -16,6 +17,7 @@ type stage struct {
 	// same time, for all rounds, and are measured in turn.
 	alone    bool
 	apart    bool        // like alone, but each subject is started once, and has all its rounds then
+	frozen   bool        // the subjects that wait for their turns are stopped, so that they take no processor time
 	once     bool        // a measurement changes the data, so a disturbed one is not repeated
 	summary  bool        // notes compare the processor time of all rows
 	prepare  measurement // after each start
@@ -97,6 +99,9 @@ func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subj
 	return b.with(ctx, subjects, func(running []*cluster) error {
 		var all []*trial
 		for _, c := range running {
+			defer c.signal(syscall.SIGCONT)
+		}
+		for _, c := range running {
 			t := &trial{stage: st, b: b, c: c, round: first, requests: map[shape]int{}, results: r}
 			b.logf("%s: preparing %s", st.name, c.name)
 			if err := st.prepare(ctx, t); err != nil {
@@ -109,7 +114,7 @@ func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subj
 			for _, measure := range st.measures {
 				for _, t := range all {
 					t.round = round
-					if err := measure(ctx, t); err != nil {
+					if err := t.takeTurn(ctx, measure, running); err != nil {
 						return fmt.Errorf("%s, round %d, %s: %w", st.name, round, t.c.name, err)
 					}
 				}
@@ -117,6 +122,20 @@ func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subj
 		}
 		return nil
 	})
+}
+
+// takeTurn measures the trial's subject, which is one of those that run.
+func (t *trial) takeTurn(ctx context.Context, measure measurement, running []*cluster) error {
+	if !t.frozen {
+		return measure(ctx, t)
+	}
+	for _, c := range running {
+		if c != t.c {
+			c.signal(syscall.SIGSTOP)
+		}
+	}
+	t.c.signal(syscall.SIGCONT)
+	return measure(ctx, t)
 }
 
 // observe calls f until a run was not disturbed, and files its result.

@@ -28,7 +28,7 @@ func workloads() []workload {
 		{"latency", "GETs at a fixed rate while SETs arrive at another", 3, latency},
 		{"durable", "bitcask beside an append-only file, by policy of fsync", 1, durable},
 		{"cluster", "nodes with N=3 R=2 W=2 beside as many primaries with a replica each", 1, clusters},
-		{"exact", "counters and collections on three nodes, beside three primaries with a replica each", 1, exact},
+		{"exact", "counters and collections on three nodes, beside three primaries with a replica each", 5, exact},
 		{"gap", "how long eight clients cannot write after a node of three is killed or paused", 1, gap},
 	}
 }
