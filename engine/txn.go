@@ -107,16 +107,24 @@ func (t *Txn) More(k Key) (i int, ok bool) {
 	return i, true
 }
 
-// Add is More for an entry that Peek has returned with this Ref. If ref is not 0, the engine does not look
-// for the entry again.
+// Refers is an optional interface of Sources whose entries have a Ref.
+type Refers interface {
+	// ValueAt returns the value of an entry that the transaction has read.
+	ValueAt(k *Key, ref uint32) []byte
+}
+
+// Add is More for an entry that Peek has returned with this Ref. If ref is not 0, the engine need not look
+// for the entry again, and may leave its Meta and Use out.
 func (t *Txn) Add(k *Key, ref uint32) (i int, ok bool) {
-	if ref == 0 || t.again {
+	source, ok := t.Source.(Refers)
+	if !ok || ref == 0 || t.again {
 		return t.More(*k)
 	}
 	i = len(t.Keys)
 	t.Keys, t.Old, t.New = append(t.Keys, Key{}), append(t.Old, Entry{}), append(t.New, Change{})
 	to, old := &t.Keys[i], &t.Old[i] // setting the fields is faster than copying what was just built
-	to.Slot, to.Space, to.Hash, to.Name, old.Found, old.Ref = k.Slot, k.Space, k.Hash, k.Name, true, ref
+	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
+	old.Found, old.Ref, old.Value = true, ref, source.ValueAt(k, ref)
 	return i, true
 }
 

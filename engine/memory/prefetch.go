@@ -92,7 +92,7 @@ func (s *shard) linesOf(k *engine.Key, entry bool, n int) prefetch.Lines {
 	}
 	if !entry {
 		// A cell is often a few places from its home. In a small table, which has few homes, it is further.
-		cells := spill / 4
+		cells := spill / 2
 		if len(t) <= 8*spill {
 			cells = min(int(at.link.n), spill)
 		}

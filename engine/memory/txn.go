@@ -2,6 +2,7 @@ package memory
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/rldb/rldb/engine"
 )
@@ -134,6 +135,11 @@ func (e *Engine) Entry(t *engine.Txn, k engine.Key, change bool) (found engine.E
 	return found, ok
 }
 
+// ValueAt implements engine.Refers.
+func (e *Engine) ValueAt(k *engine.Key, at uint32) []byte {
+	return e.shards[shardOf(k.Slot)].heap.entry(ref(at)).value()
+}
+
 // take locks more shards for a transaction. It never waits for a lock, because the transaction holds others.
 func (e *Engine) take(t *engine.Txn, set uint64) bool {
 	l := &t.Locks
@@ -184,7 +190,7 @@ func (e *Engine) applyMany(t *engine.Txn, large []ref) error {
 		}
 	}
 	var buf [16]ref
-	staged := buf[:0]
+	staged := slices.Grow(buf[:0], len(t.Keys))
 	for i := range t.Keys {
 		r, err := e.stageOne(t, i, large)
 		if err != nil {

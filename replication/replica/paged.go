@@ -189,11 +189,7 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 		}
 		var k engine.Key
 		t.pages.names = p.id.setKey(&k, t.pages.names)
-		ref := p.ref
-		if t.journal != nil {
-			ref = 0 // it needs the old page
-		}
-		n, ok := e.Add(&k, ref)
+		n, ok := e.Add(&k, p.ref)
 		if !ok {
 			return false
 		}

@@ -67,7 +67,10 @@ func AppendChange(b []byte, space uint8, name []byte, meta *[16]byte, old, head,
 
 // editSum returns the checksum of a value with a head and a body.
 func editSum(head, body []byte) uint32 {
-	sum := xxh3.Hash(head)
+	var sum uint64
+	if len(head) > 0 {
+		sum = xxh3.Hash(head)
+	}
 	for ; len(body) > 0; body = body[min(len(body), sumStep):] {
 		sum = bits.RotateLeft64(sum, 1) ^ xxh3.Hash(body[:min(len(body), sumStep)])
 	}
