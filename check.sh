@@ -52,9 +52,9 @@ install_missing() {
 }
 
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
-simulated='./membership/change ./replication/coordinator ./replication/repair ./replication/replica'
+simulated='./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-sequential='./collection ./replication/quorum ./sim'
+sequential='./collection ./membership/change ./replication/quorum ./sim'
 
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
@@ -62,13 +62,16 @@ background_checks() {
   step "staticcheck"
   go tool staticcheck ./...
   step "builds for other systems"
+  # The short form takes only the packages that have files for some systems, and what they import.
+  portable=${short:+./command ./engine/bitcask ./engine/memory ./system ./uring}
   for target in darwin/arm64 ${RLDB_SOAK:+linux/arm64}; do
-    # This compiles all packages again, which is faster without optimizations.
-    GOOS=${target%/*} GOARCH=${target#*/} go build -gcflags='all=-N -l' -o /dev/null .
+    # This compiles them again, which is faster without optimizations.
+    # shellcheck disable=SC2086
+    GOOS=${target%/*} GOARCH=${target#*/} go build -gcflags='all=-N -l' -o /dev/null ${portable:-.}
   done
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
-  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./replication/quorum ./ring
+  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./membership/change ./replication/quorum ./ring
   step "simulated clusters"
   go test -vet=off -short ./sim
   step "simulations and pure packages, with the race detector"
