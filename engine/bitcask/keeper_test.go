@@ -42,10 +42,10 @@ func (s putStep) Done(*engine.Txn) {}
 
 // Waiting writes continue as soon as they may, not when the next merge ends.
 func TestWaitingWritesGoOn(t *testing.T) {
-	e, err := Open(quiet(newMemFS()))
+	e, err := load(quiet(newMemFS())) // without goroutines, so nothing else changes the reserve or wakes the writes
 	must(t, err)
-	defer e.Close()
-	k := newKeeper(e) // without its goroutine, so nothing else wakes the writes
+	defer e.release()
+	k := newKeeper(e)
 	k.changes.Store(1)
 	e.ledger.reserve.Store(1 << 40)
 	if !k.behind() {
