@@ -240,10 +240,10 @@ func (b *bundle) read(s *Server, database uint8, l *letter) {
 	}
 }
 
-// putResults adds where the replies end.
-func (b *bundle) putResults(l *letter) {
+// putResults adds where the replies end. size is that of all replies, or of the error of the whole bundle.
+func (b *bundle) putResults(l *letter, size int) {
 	for _, m := range b.members {
-		l.put(m.end, bit(m.failed))
+		l.put(min(m.end, size), bit(m.failed))
 	}
 }
 

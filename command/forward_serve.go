@@ -284,7 +284,7 @@ func (x *served) result(added []place) [][]byte {
 		l.putNumber(v.version)
 	}
 	if c.bundle != nil {
-		c.bundle.putResults(l)
+		c.bundle.putResults(l, c.w.Len())
 	}
 	if l.put(bit(x.waits != nil)); x.waits != nil {
 		l.put(int(x.waits.kind), int(x.waits.timeout), x.waits.first)

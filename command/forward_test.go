@@ -55,3 +55,14 @@ func TestRemovedCommand(t *testing.T) {
 		t.Error("other nodes cannot use FLUSHDB, which FLUSHALL needs")
 	}
 }
+
+// TestResultsOfAFailedBundle has a bundle whose error is shorter than the replies that it replaces.
+func TestResultsOfAFailedBundle(t *testing.T) {
+	const errorSize = 40
+	b, l := bundle{members: []member{{end: 100}, {end: 200}}}, newLetter()
+	b.putResults(l, errorSize)
+	got := openLetter(l.sealed())
+	if b.takeResults(&got, errorSize); got.end() != nil {
+		t.Error(got.end())
+	}
+}

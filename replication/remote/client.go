@@ -14,8 +14,7 @@ import (
 )
 
 // Transport sends requests to other nodes. cluster.transport implements it. done is called once, from any
-// goroutine or before Start returns. It may keep the answer. The request belongs to the transport
-// until then.
+// goroutine or before Start returns. It may keep the answer. The transport copies the request.
 type Transport interface {
 	// Start sends a request. since is when the oldest of its records was read, by the clock of ages;
 	// 0: it has no records.
