@@ -73,6 +73,7 @@ func withExactAims(all map[string]aim) map[string]aim {
 			all[fmt.Sprintf("%s, redis-benchmark, %s, depth %d", exactStage, command, depth)] = aim{atLeast, least}
 			if command != "GET" {
 				all[fmt.Sprintf("%s, %s, WAIT 1 after each, depth %d", exactStage, command, depth)] = aim{atLeast, 1}
+				all[fmt.Sprintf("%s, %s, WAIT 1 after each pipeline, depth 16", exactStage, command)] = aim{atLeast, 1}
 			}
 		}
 	}

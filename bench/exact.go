@@ -22,16 +22,10 @@ func exact(b *bench) []stage {
 	st.subjects = append(b.rldbClusters(3, "--cluster-node-timeout", "15000"), b.redisClusters(3)...)
 	st.frozen, st.prepare = true, loadExact
 	for _, depth := range []int{1, 16} {
-		for _, name := range []string{"SET", "GET"} {
-			st.measures = append(st.measures, load{sets: name == "SET", depth: depth}.measurement(fmt.Sprintf("%s, depth %d", name, depth)))
-		}
-		st.measures = append(st.measures,
-			load{sets: true, wait: waitEach, depth: depth}.measurement(fmt.Sprintf("SET, WAIT 1 after each, depth %d", depth)))
+		st.measures = append(st.measures, load{depth: depth}.measurement(fmt.Sprintf("GET, depth %d", depth)))
+		st.measures = append(st.measures, writeLoads("SET", load{sets: true, depth: depth})...)
 		for _, command := range exactCommands {
-			name, l := strings.Fields(command)[0], load{other: command, depth: depth}
-			st.measures = append(st.measures, l.measurement(fmt.Sprintf("%s, depth %d", name, depth)))
-			l.wait = waitEach
-			st.measures = append(st.measures, l.measurement(fmt.Sprintf("%s, WAIT 1 after each, depth %d", name, depth)))
+			st.measures = append(st.measures, writeLoads(strings.Fields(command)[0], load{other: command, depth: depth})...)
 		}
 		for _, test := range []string{"SET", "GET", "INCR", "HSET", "LPUSH", "LPOP", "ZADD", newCounter} {
 			st.measures = append(st.measures, func(ctx context.Context, t *trial) error {
@@ -43,6 +37,17 @@ func exact(b *bench) []stage {
 	queue.subjects, queue.prepare = b.rldbClusters(3), func(context.Context, *trial) error { return nil }
 	queue.measures = []measurement{oneQueue(1), oneQueue(16)}
 	return []stage{st, queue}
+}
+
+// writeLoads measures a load of writes as it is, and with Redis Cluster waiting for a replica, as rldb always does.
+func writeLoads(name string, l load) []measurement {
+	all := []measurement{l.measurement(fmt.Sprintf("%s, depth %d", name, l.depth))}
+	l.wait = waitEach
+	all = append(all, l.measurement(fmt.Sprintf("%s, WAIT 1 after each, depth %d", name, l.depth)))
+	if l.wait = waitAtTheEnd; l.depth > 1 {
+		all = append(all, l.measurement(fmt.Sprintf("%s, WAIT 1 after each pipeline, depth %d", name, l.depth)))
+	}
+	return all
 }
 
 // oneQueue compares clients at all nodes with clients at the primary of one queue.
