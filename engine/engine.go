@@ -97,6 +97,7 @@ const (
 // old Value of the same key. The engine copies what it stores.
 type Change struct {
 	Action Action
+	Varies bool // the value will grow and shrink in small steps, so an engine may keep room for it
 	Meta   Meta
 	Use    Use // only for Put; zero keeps that of the old entry
 	Head   []byte

@@ -102,7 +102,11 @@ func (c *census) walk(l *link, place uint16, prefix uint64, bits uint, last **en
 func (c *census) visit(cell cell, place uint16, prefix uint64, bits uint, last **engine.Key) error {
 	e := c.heap.entry(cell.ref())
 	size := entrySize(len(e.name()), len(e.value()))
-	if err := c.meet(cell.ref(), entryClass(size)); err != nil {
+	want := entryClass(size)
+	if has := c.heap.slab(cell.ref().slab()).class; has.isEntry() && c.heap.fits(cell.ref(), size, true) { // it may have slack
+		want = has
+	}
+	if err := c.meet(cell.ref(), want); err != nil {
 		return err
 	}
 	k := &engine.Key{Hash: engine.Hash(e.name()), Name: e.name()}

@@ -1,10 +1,12 @@
 package memory
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/engine/enginetest"
 )
 
 // filledWith returns an engine with n keys, spread over slots of all shards.
@@ -169,4 +171,26 @@ func TestEvacuationDuringDrop(t *testing.T) {
 		t.Fatal(err)
 	}
 	verify(t, e)
+}
+
+// TestEntriesThatVary checks that they keep their values, and that the room for them stays small.
+func TestEntriesThatVary(t *testing.T) {
+	const keys, first = 4000, 400
+	e := filledWith(t, keys, sized(first))
+	fresh, random := inUse(e), rand.New(rand.NewPCG(1, 1))
+	for round := range 20 {
+		for i := range keys {
+			value := bytes.Repeat([]byte{byte(round)}, first-50+random.IntN(100))
+			var old []byte
+			_, err := enginetest.Do(e, engine.Write, []engine.Key{spreadKey(i)}, func(x *engine.Txn) {
+				old, x.New[0] = bytes.Clone(x.Old[0].Value), engine.Change{Action: engine.Put, Varies: true, Body: value}
+			})
+			if err != nil || round > 0 && bytes.Count(old, []byte{byte(round - 1)}) != len(old) {
+				t.Fatalf("round %d: %v, %v", round, old, err)
+			}
+		}
+	}
+	if verify(t, e); inUse(e) > fresh*3/2 {
+		t.Errorf("%d bytes are in use, %d in a new engine with as much data", inUse(e), fresh)
+	}
 }

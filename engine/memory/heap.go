@@ -97,18 +97,31 @@ func (h *heap) cells(r ref, n int) table {
 
 func (h *heap) pointer(r ref) unsafe.Pointer { return h.area(r).object(r.index()) }
 
-// Entries of slackFrom to maxEntry bytes that shrink keep their objects until 1/slackShare of these is unused. Pages of
-// collections grow and shrink by turns, and would otherwise move at most changes.
+// An entry that varies would move at most of its changes: see engine.Change. So from slackFrom to maxEntry bytes it stays
+// in its object until 1/slackShare of that is unused, and more than leastSlack bytes.
 const (
-	slackFrom  = 256
+	slackFrom  = 128
 	slackShare = 6
+	leastSlack = 80
 )
 
+// nextSize returns the bytes for an entry of n bytes that varies, and leaves object r, which is 0 if there is none. After a
+// small step it gets whole cache lines, so that the next steps fit.
+func (h *heap) nextSize(r ref, n int) int {
+	if r == 0 || n < slackFrom || n > maxEntry {
+		return n
+	}
+	if step := n - int(h.area(r).size); max(step, -step) > 2*cacheLine {
+		return n
+	}
+	return roundUp(n, cacheLine)
+}
+
 // fits reports whether an entry of n bytes may stay in object r.
-func (h *heap) fits(r ref, n int) bool {
+func (h *heap) fits(r ref, n int, varies bool) bool {
 	size := int(h.area(r).size)
-	if size >= slackFrom && size <= maxEntry {
-		return n <= size && size-n <= size/slackShare
+	if varies && size >= slackFrom && size <= maxEntry {
+		return n <= size && size-n <= max(size/slackShare, leastSlack)
 	}
 	if c := entryClass(n); c != bigClass {
 		return c.bytes() == size

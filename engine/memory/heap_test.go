@@ -18,10 +18,23 @@ func TestShrunkEntryKeepsItsObject(t *testing.T) {
 	for _, x := range []struct {
 		from, to int
 		want     bool
-	}{{1024, 1024, true}, {1024, 860, true}, {1024, 850, false}, {1024, 1025, false}, {128, 112, false}, {300_000, 280_000, false}} {
+	}{{1024, 1024, true}, {1024, 860, true}, {1024, 850, false}, {1024, 1025, false}, {192, 112, true}, {192, 111, false},
+		{120, 112, false}, {300_000, 280_000, false}} {
 		r, err := h.newEntry(x.from)
-		if err != nil || h.fits(r, x.to) != x.want {
+		if err != nil || h.fits(r, x.to, true) != x.want || h.fits(r, x.to, false) != (x.from == x.to) {
 			t.Errorf("from %d to %d bytes: want %v; error %v", x.from, x.to, x.want, err)
+		}
+	}
+}
+
+func TestNextSize(t *testing.T) {
+	a := newArena(math.MaxInt64)
+	defer a.release()
+	h := heap{arena: a, slabs: 1}
+	for _, x := range []struct{ from, to, want int }{{200, 210, 256}, {256, 170, 192}, {200, 600, 600}, {600, 200, 200}, {90, 100, 100}} {
+		r, err := h.newEntry(x.from)
+		if got := h.nextSize(r, x.to); err != nil || got != x.want || h.nextSize(0, x.to) != x.to {
+			t.Errorf("from %d to %d bytes: %d, want %d; error %v", x.from, x.to, got, x.want, err)
 		}
 	}
 }
@@ -41,7 +54,7 @@ func TestHeap(t *testing.T) {
 				n := sizes.Draw(rt, "size")
 				for range rapid.IntRange(1, min(50, 1+maxEntry/n)).Draw(rt, "n") {
 					r, err := h.newEntry(n)
-					if err != nil || !h.fits(r, n) || len(h.bytes(r)) < n || live[r] != 0 {
+					if err != nil || !h.fits(r, n, false) || len(h.bytes(r)) < n || live[r] != 0 {
 						rt.Fatalf("object %x for %d bytes, error %v", r, n, err)
 					}
 					live[r], marks[r] = entryClass(n), byte(len(marks))

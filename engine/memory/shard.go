@@ -104,7 +104,7 @@ func (s *shard) apply(at location, k *engine.Key, ch *engine.Change) error {
 	case ch.Action == engine.Put && s.inPlace(at.ref, k, ch):
 		s.overwrite(at.ref, ch)
 	case ch.Action == engine.Put:
-		r, err := s.stage(k, ch)
+		r, err := s.stage(at.ref, k, ch)
 		if err != nil {
 			return err
 		}
@@ -123,12 +123,16 @@ func (s *shard) apply(at location, k *engine.Key, ch *engine.Change) error {
 
 // inPlace reports whether a Put fits into the key's current object r, which is 0 if there is none.
 func (s *shard) inPlace(r ref, k *engine.Key, ch *engine.Change) bool {
-	return r != 0 && s.heap.fits(r, entrySize(len(k.Name), len(ch.Head)+len(ch.Body)))
+	return r != 0 && s.heap.fits(r, entrySize(len(k.Name), len(ch.Head)+len(ch.Body)), ch.Varies)
 }
 
-// stage writes a Put to a new object that nothing refers to yet.
-func (s *shard) stage(k *engine.Key, ch *engine.Change) (ref, error) {
-	r, err := s.heap.newEntry(entrySize(len(k.Name), len(ch.Head)+len(ch.Body)))
+// stage writes a Put to a new object that nothing refers to yet. old is the key's current object, or 0.
+func (s *shard) stage(old ref, k *engine.Key, ch *engine.Change) (ref, error) {
+	n := entrySize(len(k.Name), len(ch.Head)+len(ch.Body))
+	if ch.Varies {
+		n = s.heap.nextSize(old, n)
+	}
+	r, err := s.heap.newEntry(n)
 	if err != nil {
 		return 0, err
 	}

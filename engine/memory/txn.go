@@ -224,7 +224,7 @@ func (e *Engine) stageOne(t *engine.Txn, i int, large []ref) (r ref, err error) 
 	case s.inPlace(at.ref, k, ch):
 		return 0, nil
 	default:
-		r, err = s.stage(k, ch)
+		r, err = s.stage(at.ref, k, ch)
 	}
 	if err == nil && at.ref == 0 {
 		err = s.add(at, k, r)

@@ -199,7 +199,7 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 		t.eng.Upgrade()
 		x := record.Collection{Type: v.kind, HLC: s.clock.After(v.floor, t.now), ExpireAt: v.expireAt}
 		t.heads = record.AppendCollectionHead(t.heads, &x)
-		c.Action, c.Head, c.Body = engine.Put, t.heads[from:], v.data
+		c.Action, c.Head, c.Body, c.Varies = engine.Put, t.heads[from:], v.data, true
 		setMeta(&c.Meta, v.expireAt, typeNumber(v.kind, v.data))
 		s.setState(&v.after, k, &c.Meta)
 		return

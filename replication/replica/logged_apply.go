@@ -134,6 +134,7 @@ func (a *applier) change(e *engine.Txn, i int) (ok bool) {
 		return true
 	}
 	to.Action, to.Meta = engine.Put, c.Meta
+	to.Varies = c.Space == pageSpace || isKeys(c.Space) && typeOf(&to.Meta) != record.String
 	if to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values); !ok {
 		a.result.Err = ErrDiffers
 		return false

@@ -194,7 +194,7 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 			return false
 		}
 		c := &e.New[n]
-		if c.Action, c.Body = engine.Put, p.b; p.b == nil {
+		if c.Action, c.Body, c.Varies = engine.Put, p.b, true; p.b == nil {
 			c.Action = engine.Delete
 		}
 	}
