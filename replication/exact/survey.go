@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/replication/task"
@@ -55,17 +57,22 @@ func (l *Log) states() []slotState {
 	return all
 }
 
-// shared returns the states of the slots that this node and another member own, and their digest.
-func (l *Log) shared(v *View, all []slotState, with ring.ID) (some []slotState, digest uint64) {
-	some, b := make([]slotState, 0, len(all)), make([]byte, 0, 16*len(all))
+// shares reports whether this node and another member own a slot.
+func (l *Log) shares(v *View, slot uint16, with ring.ID) bool {
+	o := l.owners(v, slot)
+	return o.Has(v.Self) && o.Has(with)
+}
+
+// digest returns the digest of the states of the slots that this node shares with a member.
+func (l *Log) digest(v *View, all []slotState, with ring.ID) (sum uint64) {
+	var buffer [64]byte
 	for _, x := range all {
-		if o := l.owners(v, x.slot); o.Has(v.Self) && o.Has(with) {
-			some = append(some, x)
+		if l.shares(v, x.slot, with) {
 			x.Promised = min(x.Promised, 1) // it matters only whether there is one
-			b = x.append(b)
+			sum += xxh3.Hash(x.append(buffer[:0]))
 		}
 	}
-	return some, engine.Hash(b)
+	return sum
 }
 
 func (x *slotState) append(b []byte) []byte {
@@ -95,13 +102,15 @@ func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
 	if v == nil || v.Decision != decision {
 		return append(b, otherRing), nil
 	}
-	states, own := l.shared(v, l.states(), from)
-	if own == digest {
+	states := l.states()
+	if l.digest(v, states, from) == digest {
 		return append(b, sameStates), nil
 	}
-	b = append(b, listedStates)
+	b = append(slices.Grow(b, 16*len(states)), listedStates)
 	for i := range states {
-		b = states[i].append(b)
+		if l.shares(v, states[i].slot, from) {
+			b = states[i].append(b)
+		}
 	}
 	return b, nil
 }
@@ -126,7 +135,7 @@ func (r *report) take(slot uint16) slotlog.State {
 
 // askSurvey asks a member for its states.
 func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)) {
-	states, digest := l.shared(v, own, id)
+	states, digest := own, l.digest(v, own, id) // only the shared ones are compared
 	b := binary.AppendUvarint([]byte{kindSurvey, version, byte(l.saved.Load().level)}, v.Decision)
 	b = appendFixed(b, digest, l.life.Load())
 	l.o.Transport.Start(id, 0, b, func(b []byte, err error) {
@@ -138,7 +147,7 @@ func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)
 		r, err := open(kindSurvey, b, err)
 		theirs, verdict := level(r.Below(int(levels))), r.Below(verdicts)
 		if verdict == listedStates {
-			states = nil
+			states = make([]slotState, 0, len(own))
 		}
 		for r.More() {
 			states = append(states, slotState{uint16(r.Below(engine.Slots)), r.State()})
