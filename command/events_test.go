@@ -176,7 +176,7 @@ func TestEventsInOrder(t *testing.T) {
 // and when a command finds it.
 func TestExpiredEvent(t *testing.T) {
 	w := watchEvents(t, everyEvent)
-	w.client.do("SET k v PX 1")
+	w.client.do("SET k v PX 300") // a member has no event for a value that expires before it is stored
 	for _, want := range []string{"new k", "set k", "expire k", "expired k"} {
 		if got := w.next(); got != want {
 			t.Fatalf("%q, want %q", got, want)
