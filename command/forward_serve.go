@@ -231,6 +231,16 @@ func (x *served) Decide(t *replica.Txn) {
 	}
 }
 
+// Foresee implements exact.Foreseer, for simple writes that look first, and whose end nobody here waits for.
+func (x *served) Foresee() [][]byte {
+	c, r := x.call, &x.request
+	if x.kind != forOne && x.kind != forBundle || !c.row.has(joins) || !c.txn.Writes() || r.Overwrite ||
+		len(c.txn.Marked()) > 0 || c.events != nil {
+		return nil
+	}
+	return x.result(nil)
+}
+
 // Done implements replica.Step.
 func (x *served) Done(t *replica.Txn) {
 	c, srv, pos := x.call, x.call.srv, t.Pos()

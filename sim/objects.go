@@ -260,12 +260,23 @@ func (p *process) serve(b *coordinator.Batch, words [][]byte, done func([][]byte
 	number, _ := strconv.Atoi(string(words[0]))
 	o := *p.node.history.ops[number]
 	o.at, o.end, o.seen, o.batch = p, under, nil, b
-	o.served = func(t *replica.Txn) {
-		result := [][]byte{fmt.Append(nil, o.result, o.wrote, o.now)}
-		for _, seen := range o.seen {
-			result = append(result, []byte(strings.Join(seen, "")))
-		}
-		done(result, t.Pos(), t.Err())
-	}
+	o.served = func(t *replica.Txn) { done(o.results(), t.Pos(), t.Err()) }
 	o.transact()
+}
+
+// results returns what Ran reads.
+func (o *operation) results() [][]byte {
+	result := [][]byte{fmt.Append(nil, o.result, o.wrote, o.now)}
+	for _, seen := range o.seen {
+		result = append(result, []byte(strings.Join(seen, "")))
+	}
+	return result
+}
+
+// Foresee implements exact.Foreseer.
+func (o *operation) Foresee() [][]byte {
+	if o.verb == get || o.verb == set || o.verb == setex { // they may come to the log late
+		return nil
+	}
+	return o.results()
 }

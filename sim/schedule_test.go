@@ -83,6 +83,7 @@ var brokenRules = []struct {
 	{"an owner without its log counts", losses, 3, Bugs{Logs: exact.Faults{LostCounts: true}}},
 	{"a node runs a command and seems to refuse it", restarts, 3, Bugs{LogBugs: LogBugs{NotSent: true}}},
 	{"an old copy counts", kindOfSchedule{Schedule: Schedule{Lossy: true, Cuts: true, Copies: true}}, 3, Bugs{NoMarks: true}},
+	{"a follower takes an early answer without the write", partitions.only(swap), 3, Bugs{Logs: exact.Faults{NoWait: true}}},
 	{"half a copy counts", pieces.only(swap), 3, Bugs{Logs: exact.Faults{HalfCounts: true}}},
 	{"half a copy hides the writes that it was made of", pieces.only(swap), 5, Bugs{LogBugs: LogBugs{NoOldLog: true}}},
 }

@@ -7,7 +7,7 @@
 // The way of a command (a Job):
 //
 //  1. It waits in the queue of its slot (slot.go).
-//  2. If another owner is to lead the slot, the job is sent there with those behind it (forward.go, serve.go).
+//  2. If another owner is to lead the slot, the job is sent there with those behind it (forward.go, serve.go, early.go).
 //  3. Otherwise this node asks the owners for a term, unless it has one (elect.go).
 //  4. Its keys are moved to the log, unless they are there (move.go).
 //  5. It runs on this node's entries, and its changes go to the followers (lead.go, outbox.go, follow.go).

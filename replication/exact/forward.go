@@ -17,7 +17,7 @@ import (
 // words of other ops than opCommand are their keys, each after a byte for its space. The outcome is the owner that leads
 // instead or nothing, and for each job a code, a number and words. The answer is a 1 and the rest of the outcome, or a 0
 // and a part of it. That part is empty if the jobs have not ended yet. A message of kindAwait with the number of the batch
-// then asks for more.
+// then asks for more. An answer may also be early: see early.go.
 
 // Bounds of a batch, unless it has only one job.
 const (
@@ -47,8 +47,9 @@ type result struct {
 type results struct {
 	sent int // the batch had so many of the jobs
 	all  []result
-	via  ring.ID // the owner that leads instead; may be zero
-	lost bool    // there is no answer, so the jobs may have run
+	via  ring.ID      // the owner that leads instead; may be zero
+	lost bool         // there is no answer, so the jobs may have run
+	term slotlog.Term // of an early answer, or 0
 }
 
 func (r *results) refused(i int) bool { return !r.lost && (r.all == nil || r.all[i].code == refused) }
@@ -92,7 +93,16 @@ func (s *slot) forward(to ring.ID) turn {
 	for s.own.head != nil && len(jobs) < batchJobs {
 		jobs = append(jobs, s.own.pop())
 	}
-	return turnFunc(func() { s.l.send(to, s.n, jobs, func(r results) { s.forwarded(to, jobs, r) }) })
+	return turnFunc(func() {
+		done := func(r results) { s.forwarded(to, jobs, r) }
+		s.l.send(to, s.n, jobs, func(r results) {
+			if r.term != 0 && !r.lost {
+				s.await(r, done)
+			} else {
+				done(r)
+			}
+		})
+	})
 }
 
 // forwarded ends the jobs that have run at another owner, and queues the others again.
@@ -173,14 +183,17 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		}
 		first = false
 		r, err := open(kindRun, b, err)
-		if last := r.Below(2) == 1; r.Err() == nil && (!last || parts != nil) {
+		var term slotlog.Term
+		if kind := r.Below(early + 1); kind == early {
+			term = slotlog.Term(r.Number())
+		} else if last := kind == 1; r.Err() == nil && (!last || parts != nil) {
 			if parts = append(parts, b[3:]...); !last && !l.closed() {
 				call(binary.AppendUvarint([]byte{kindAwait, version}, id))
 				return
 			}
 			r = slotlog.NewReader(parts)
 		}
-		x := results{sent: sent, all: make([]result, sent)}
+		x := results{sent: sent, all: make([]result, sent), term: term}
 		copy(x.via[:], r.Bytes())
 		for i := range x.all {
 			x.all[i] = result{r.Below(codes), r.Number(), r.Words()}

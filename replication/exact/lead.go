@@ -198,6 +198,9 @@ func (j *Job) ran(pos engine.Position, err error) {
 // publish sends the write of a journal to the followers, or only asks them to confirm the term if there is none. j waits
 // for the quorum, unless it is nil. publish ends the turn.
 func (l *leadership) publish(j *Job, journal *replica.Journal) {
+	if j != nil && j.Batch != nil {
+		l.foresee(j, journal)
+	}
 	s, log := l.s, l.s.l
 	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole}
 	var few [4]*follower
@@ -257,6 +260,9 @@ func (l *leadership) wait(j *Job, r *slotlog.Request) {
 		l.s.l.counts.commands.Add(1)
 	case opOutcome:
 		n, known := l.history.End(slotlog.Term(j.arg))
+		if slotlog.Term(j.arg) == l.term { // all writes so far count when this job does
+			n, known = r.Before.N, true
+		}
 		if j.number = 0; known {
 			j.number = n + 1
 		}

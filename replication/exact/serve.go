@@ -18,11 +18,18 @@ type Batch struct {
 
 	l       *Log
 	id      batchID
+	inOrder bool                    // the logs are on, so a command that looks first goes straight there
 	refused atomic.Bool             // no more of its jobs may run
 	via     atomic.Pointer[ring.ID] // the owner that leads instead
 	results [][]byte                // encoded
 	pos     []engine.Position
 	left    atomic.Int32
+
+	// The turn of the slot guards these three: see foresee.
+	foreseen int // jobs
+	term     slotlog.Term
+	early    []byte
+	answered atomic.Bool // early
 
 	// Log.mu guards the fields below.
 	answer func([]byte, error) // of the call that waits; nil: there is none
@@ -50,6 +57,7 @@ func (b *Batch) refuse(via ring.ID) {
 // serve starts the jobs of a message of kindRun.
 func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
 	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
+	b.inOrder = l.On()
 	slot := uint16(r.Below(engine.Slots))
 	var jobs []result
 	for r.More() && len(jobs) < batchJobs {
@@ -98,6 +106,9 @@ func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 
 // ended takes the result of the i-th job.
 func (b *Batch) ended(i int, r result, err error) {
+	if b.answered.Load() {
+		return
+	}
 	var reply interface{ Reply() string }
 	switch {
 	case err == nil:
@@ -117,7 +128,11 @@ func (r result) encode() []byte {
 	for _, w := range r.words {
 		size += len(w) + 4
 	}
-	return slotlog.AppendWords(binary.AppendUvarint(append(make([]byte, 0, size), byte(r.code)), r.number), r.words)
+	return r.append(make([]byte, 0, size))
+}
+
+func (r result) append(b []byte) []byte {
+	return slotlog.AppendWords(binary.AppendUvarint(append(b, byte(r.code)), r.number), r.words)
 }
 
 // jobDone answers after the last job, when what the jobs have seen is durable here.

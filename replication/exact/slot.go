@@ -43,11 +43,12 @@ type slot struct {
 	own, sent  queue
 	ownFirst   bool // the two queues take turns
 	lead       *leadership
-	preparing  bool // a task elects or moves keys, or the slot pauses, so no job runs here
-	forwarding bool // own jobs are at another node, or wait to be sent again
-	doubts     int  // tasks that find out what has become of own jobs
-	failures   int  // attempts in a row that have brought no job further
-	whole      bool // the next election must wait for all owners
+	preparing  bool  // a task elects or moves keys, or the slot pauses, so no job runs here
+	forwarding bool  // own jobs are at another node, or wait to be sent again
+	hope       *hope // their results have come early; may be nil
+	doubts     int   // tasks that find out what has become of own jobs
+	failures   int   // attempts in a row that have brought no job further
+	whole      bool  // the next election must wait for all owners
 
 	// via is an owner that leads in place of the primary, up to the tick viaUntil. If this node is behind it, that
 	// holds until it has caught up.
@@ -145,6 +146,11 @@ func (s *slot) drive() {
 func (s *slot) next() turn {
 	if l := s.lead; l != nil {
 		if x := l.finished(); x != nil {
+			return x
+		}
+	}
+	if s.hope != nil && !s.busy {
+		if x := s.fulfil(); x != nil {
 			return x
 		}
 	}
