@@ -1,0 +1,76 @@
+package integration
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// releasedBinary builds the last released version. It skips the test if the checkout has no history.
+func releasedBinary(t *testing.T) string {
+	const released = "9081ae3"
+	dir := t.TempDir()
+	if out, err := exec.Command("git", "-C", "..", "archive", "-o", filepath.Join(dir, "src.tar"), released).CombinedOutput(); err != nil {
+		t.Skipf("NOT TESTED: git does not have commit %s: %v: %s", released, err, out)
+	}
+	runCommand(t, "tar", "-xf", filepath.Join(dir, "src.tar"), "-C", dir)
+	build := exec.Command("go", "build", "-o", "rldb", ".")
+	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return filepath.Join(dir, "rldb")
+}
+
+// TestRollingUpgrade replaces the nodes of the last release one by one, goes back, and upgrades again. Counters work all
+// the time, and collections once all members are new.
+func TestRollingUpgrade(t *testing.T) {
+	old, current := releasedBinary(t), nodeBinary(t, true)
+	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, noNudge: true, prepare: func(c *testCluster) {
+		for _, n := range c.nodes {
+			n.path = old
+		}
+	}})
+	count := 0
+	use := func() {
+		t.Helper()
+		for _, n := range c.nodes {
+			count++
+			says(t, n.connectTo(0), fmt.Sprintf(":%d$", count), "INCR", "counter")
+			says(t, n.connectTo(0), "+OK", "SET", "plain", strconv.Itoa(count))
+		}
+	}
+	replace := func(path string, nodes ...*clusterNode) {
+		t.Helper()
+		for _, n := range nodes {
+			n.stop()
+			n.path = path
+			n.start()
+			c.waitHealthy(c.nodes...)
+			use()
+		}
+	}
+	use()
+	replace(current, c.nodes[0])
+	for i := range 20 { // old and new nodes would lead
+		says(t, c.nodes[0].connectTo(0), "-ERR this command works when all members are upgraded", "HSET", strconv.Itoa(i), "f", "v")
+	}
+	replace(current, c.nodes[1:]...)
+	replace(old, c.nodes...)
+	replace(current, c.nodes...)
+	eventually(t, agreeTimeout, "collections work", func() error { return c.nodes[0].connectTo(0).try("HSET", "h", "f", "v") })
+	use()
+	says(t, c.nodes[1].connectTo(0), "$1 v$", "HGET", "h", "f")
+	says(t, c.nodes[1].connectTo(0), ":2$", "EXISTS", "plain", "plain")
+
+	last := c.nodes[2]
+	last.stop()
+	out, err := exec.Command(old, "--port", strconv.Itoa(last.port), "--cluster", "--dir", last.dir).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "format") {
+		t.Errorf("the last release opens a directory with logs: %v: %s", err, out)
+	}
+}
