@@ -144,9 +144,9 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 		return err
 	}
 	if s.lead = l; l.whole {
-		s.l.lost[s.n].Store(false)
+		s.l.lost.Remove(s.n)
 	}
-	if life := s.l.life.Load(); !s.l.lost[s.n].Load() {
+	if life := s.l.life.Load(); !s.l.lost.Has(s.n) {
 		l.sure = life
 	}
 	s.likely.Store(l)

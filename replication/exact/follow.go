@@ -2,11 +2,13 @@ package exact
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/prefetch"
+	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/replication/task"
@@ -16,7 +18,7 @@ import (
 type delivery struct {
 	l       *Log
 	items   []item
-	ahead   [prefetch.Items]engine.Key // memory for prefetch
+	group   []*replica.Sent // of items that have their turns, and will be stored together
 	left    atomic.Int32
 	answer  func([]byte, error)
 	out     []byte
@@ -30,6 +32,7 @@ type item struct {
 	d       *delivery
 	s       *slot
 	request slotlog.Request
+	sent    replica.Sent
 	answer  slotlog.Answer
 	pos     engine.Position
 }
@@ -42,48 +45,64 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 		d.durable = d.reply
 	}
 	d.l, d.answer, d.items = l, answer, d.items[:0]
+	var latest record.HLC
 	for r.More() && len(d.items) < parcelRequests {
-		d.items = append(d.items, item{d: d})
-		r.Request(&d.items[len(d.items)-1].request)
+		d.items = slices.Grow(d.items, 1)[:len(d.items)+1] // reply has cleared it
+		x := &d.items[len(d.items)-1]
+		r.Request(&x.request)
+		x.d, latest = d, max(latest, x.request.Time)
 	}
 	if err := r.End(); err != nil {
 		d.reply(err)
 		return
 	}
 	d.left.Store(int32(len(d.items)) + 1)
-	usable := l.usable()
-	for i := range d.items {
-		if i%len(d.ahead) == 0 && len(d.items) > 1 {
-			d.prefetch(d.items[i:min(i+len(d.ahead), len(d.items))])
+	if l.usable() {
+		l.o.Store.Clock().Observe(latest)
+		for some := range slices.Chunk(d.items, prefetch.Items) {
+			d.start(some)
 		}
-		if x := &d.items[i]; usable {
-			x.s = l.slot(x.request.Slot)
-			x.s.inTurn(x)
-		} else {
-			x.answer.Status = slotlog.Failed
+	} else {
+		for i := range d.items {
+			d.items[i].answer.Status = slotlog.Failed
 			d.itemDone()
 		}
 	}
 	d.itemDone()
 }
 
-// prefetch announces the first entry that each of some requests changes.
-func (d *delivery) prefetch(items []item) {
+// start starts a few items. Those that get their turns at once are stored in one transaction, which waits for the
+// memory of all their entries together.
+func (d *delivery) start(items []item) {
 	var slots [prefetch.Items]prefetch.Lines
-	keys := d.ahead[:0]
 	for i := range items {
-		slots[i] = prefetch.Of(d.l.slotIfAny(items[i].request.Slot))
-		if r := &items[i].request; r.Kind == slotlog.Append {
-			var c slotlog.Change
-			changes := slotlog.NewReader(r.Body)
-			if changes.Change(&c); changes.Err() == nil && c.Space < engine.Spaces {
-				keys = append(keys, engine.Key{Slot: r.Slot, Space: c.Space, Hash: engine.Hash(c.Name), Name: c.Name})
-			}
-		}
+		items[i].s = d.l.slot(items[i].request.Slot)
+		slots[i] = prefetch.Of(items[i].s)
 	}
 	prefetch.ForWriting(slots[:len(items)])
-	d.l.logged.Prefetch(keys)
-	clear(keys)
+	for i := range items {
+		x := &items[i]
+		if x.s.mu.Lock(); x.s.free() {
+			x.s.busy = true
+			if x.judge() {
+				d.group = append(d.group, &x.sent)
+			}
+			continue
+		}
+		x.s.mu.Unlock()
+		d.store() // an earlier item may have the turn
+		x.s.inTurn(x)
+	}
+	d.store()
+}
+
+// store stores the group.
+func (d *delivery) store() {
+	if len(d.group) > 0 {
+		d.l.logged.Apply(d.group...)
+		clear(d.group)
+		d.group = d.group[:0]
+	}
 }
 
 func (d *delivery) itemDone() {
@@ -116,8 +135,15 @@ func (d *delivery) reply(err error) {
 
 // begin implements turn.
 func (x *item) begin() {
+	if x.s.mu.Lock(); x.judge() {
+		x.s.l.logged.Apply(&x.sent)
+	}
+}
+
+// judge begins to carry out the request. It returns true if the caller must store x.sent. The caller must have the turn,
+// and hold mu, which judge releases.
+func (x *item) judge() (stores bool) {
 	s, r, l := x.s, &x.request, x.s.l
-	s.mu.Lock()
 	from := s.stateNow()
 	if l.o.Faults.NoPromise && r.Kind != slotlog.Promise {
 		from.Promised = min(from.Promised, r.Term)
@@ -145,11 +171,11 @@ func (x *item) begin() {
 			x.Applied(replica.Applied{Err: err})
 		})
 	default:
-		if r.Time != 0 {
-			l.o.Store.Clock().Observe(r.Time)
-		}
-		l.logged.Apply(s.n, r.Body, from, to, x)
+		w := &x.sent
+		w.Slot, w.Changes, w.From, w.To, w.Done = s.n, r.Body, from, to, x
+		return true
 	}
+	return false
 }
 
 // decision returns the decision on the ring below which this node promises nothing.
@@ -185,7 +211,7 @@ func (x *item) end() {
 	if x.answer.Status == slotlog.Accepted {
 		s.accept(r)
 	}
-	x.answer.State = s.stateNow()
+	x.answer.Tell(r, s.stateNow())
 	// The answer vouches for all that this node has, and an earlier delivery may not be durable yet.
 	s.pos = max(s.pos, x.pos)
 	x.pos, s.busy = s.pos, false
@@ -198,7 +224,7 @@ func (s *slot) accept(r *slotlog.Request) {
 	from := s.stateNow()
 	to := from.After(r, s.asked)
 	if from.Lost && !to.Lost {
-		s.l.lost[s.n].Store(false)
+		s.l.lost.Remove(s.n)
 	}
 	to.Incomplete = to.Incomplete && !s.l.o.Faults.HalfCounts
 	if s.state, s.state.Lost = to, false; r.Term != from.Promised {

@@ -87,7 +87,7 @@ func (l *leadership) enough(meets func(*follower) bool) bool {
 	}
 	return l.owners.Enough(func(id ring.ID) slotlog.Vote {
 		if id == l.self {
-			state := slotlog.State{Lost: l.s.l.lost[l.s.n].Load()}
+			state := slotlog.State{Lost: l.s.l.lost.Has(l.s.n)}
 			return state.Vote()
 		}
 		for i := range l.followers {
@@ -210,7 +210,9 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	seq := l.seq
 	if r.Before = s.state.Version; journal.Wrote {
 		r.Kind, r.Version, r.Body, r.Time = slotlog.Append, journal.Version, journal.Changes, log.o.Store.Clock().Last()
-		s.state.Version = r.Version
+		if s.state.Version = r.Version; len(s.recent) > 0 {
+			r.Level = l.level(r.Version.N)
+		}
 		s.remember(&r)
 	}
 	for i := range l.followers {
@@ -246,6 +248,18 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if then != nil {
 		then.begin()
 	}
+}
+
+// level returns a number up to which all followers have the writes. n is that of the last message's write.
+func (l *leadership) level(n uint64) uint64 {
+	accepted := l.seq
+	for i := range l.followers {
+		accepted = min(accepted, l.followers[i].accepted)
+	}
+	if open := l.seq - accepted; accepted > 0 && open < n { // a message has one write at most
+		return n - open
+	}
+	return 0
 }
 
 // wait makes a job wait for the quorum of the last message. The job must have its results then, because it may also end

@@ -3,7 +3,6 @@ package exact
 import (
 	"context"
 	"log/slog"
-	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,8 +44,9 @@ type Options struct {
 
 	// Read reads plain records by quorum, in a task, whether or not their keys are logged.
 	Read func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error)
-	// Serve starts a command that another node has sent. Its job must get the batch. done copies the command's result. It takes the
-	// position that must be durable before, and the error with which Start has ended it, if that is ErrElsewhere.
+	// Serve starts a command that another node has sent. It may keep the words, but not their list. Its job must get the
+	// batch. done copies the command's result. It takes the position that must be durable before, and the error with
+	// which Start has ended it, if that is ErrElsewhere.
 	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
 	// Progress is called when this node has all logs that a change of the ring gives it. It must not wait.
 	Progress func()
@@ -98,9 +98,9 @@ type Log struct {
 	view    atomic.Pointer[View]
 	epoch   atomic.Uint64 // grows with each view, and whenever a member stops answering
 	slots   [engine.Slots / pageSlots]atomic.Pointer[[pageSlots]slot]
-	lost    [engine.Slots]atomic.Bool        // see slotlog.State.Lost
-	watched [engine.Slots / 64]atomic.Uint64 // the set of the slots that may have jobs or recent writes
-	life    atomic.Uint64                    // see slotlog.Request.Fresh
+	lost    ring.Marks    // see slotlog.State.Lost
+	watched ring.Marks    // the slots that may have jobs or recent writes
+	life    atomic.Uint64 // see slotlog.Request.Fresh
 	saved   atomic.Pointer[saved]
 	ready   atomic.Bool // the states are loaded, and belong to the view's cluster
 
@@ -246,22 +246,13 @@ func (l *Log) MemberDown() { l.epoch.Add(1) }
 func (l *Log) Lose() { l.setLost(true) }
 
 func (l *Log) setLost(lost bool) {
-	for i := range l.lost {
-		l.lost[i].Store(lost && !l.o.Faults.LostCounts)
-	}
+	l.lost.SetAll(lost && !l.o.Faults.LostCounts)
 	l.life.Store(max(l.o.Random(), 1))
 	l.o.Store.Status().SetUnsure(lost && l.On())
 }
 
 // Lost reports whether this node may have forgotten something of a log.
-func (l *Log) Lost() bool {
-	for i := range l.lost {
-		if l.lost[i].Load() {
-			return l.On()
-		}
-	}
-	return false
-}
+func (l *Log) Lost() bool { return !l.lost.Empty() && l.On() }
 
 // Behind reports whether this node is known or likely to lack writes of a log.
 func (l *Log) Behind() bool { return l.On() && !l.caughtUp.Load() }
@@ -376,22 +367,16 @@ func (l *Log) tickLoop() {
 // watch ends the jobs that have waited for too long, and lets the others try again.
 func (l *Log) watch() {
 	l.watchBatches()
-	for i := range l.watched {
-		for set := l.watched[i].Swap(0); set != 0; set &= set - 1 {
-			if s := l.slot(uint16(64*i + bits.TrailingZeros64(set))); s.open.Load() > 0 || s.keeps.Load() {
-				s.haveWatched()
-				s.watch()
-			}
+	l.watched.Take(func(n uint16) {
+		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() {
+			s.haveWatched()
+			s.watch()
 		}
-	}
+	})
 }
 
 // haveWatched makes the next tick look at the slot. It must be called after the slot has got a job or recent writes.
-func (s *slot) haveWatched() {
-	if set, bit := &s.l.watched[s.n/64], uint64(1)<<(s.n%64); set.Load()&bit == 0 {
-		set.Or(bit)
-	}
-}
+func (s *slot) haveWatched() { s.l.watched.Add(s.n) }
 
 // opened counts a job that has begun, and returns the number of those of all slots.
 func (s *slot) opened() int64 {

@@ -169,6 +169,13 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 	return errRestless
 }
 
+// apply stores changes and the state that follows. The caller must have the turn.
+func (s *slot) apply(t task.Tasks, changes []byte, from, to slotlog.State) (replica.Applied, error) {
+	return await(t, func(done func(replica.Applied, error)) {
+		s.l.logged.Apply(&replica.Sent{Slot: s.n, Changes: changes, From: from, To: to, Done: applied(done)})
+	})
+}
+
 // applied is a function as a replica.Applier.
 type applied func(replica.Applied, error)
 
@@ -184,7 +191,7 @@ func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool,
 	}
 	journal.Wrote, journal.Changes = true, changes
 	to := slotlog.State{Version: journal.Version, Promised: l.term}
-	own, err := await(t, func(done func(replica.Applied, error)) { s.l.logged.Apply(s.n, changes, to, to, applied(done)) })
+	own, err := s.apply(t, changes, to, to)
 	if err != nil {
 		s.endTurn()
 		return false, false, err

@@ -18,7 +18,7 @@ const (
 	kindAwait
 	kindSurvey // see survey.go
 
-	version = 2
+	version = 3
 )
 
 // Handles reports whether a message between members is one for Handle.

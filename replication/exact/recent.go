@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// Slots from largeSlot entries on keep their writes for recentTicks, all together up to recentBytes.
+	// Slots from largeSlot entries on keep their writes until all owners have them, but only for recentTicks, and all
+	// together up to recentBytes.
 	largeSlot   = 256
 	recentTicks = 50
 	recentBytes = 16 << 20
@@ -19,8 +20,9 @@ const (
 // chunk has encoded writes that are kept for followers that have missed them.
 type chunk struct {
 	requests []byte
-	tick     int64 // of the last one
-	lent     bool  // somebody reads it without the lock, so its memory is not reused
+	tick     int64  // of the last one
+	number   uint64 // likewise
+	lent     bool   // somebody reads it without the lock, so its memory is not reused
 }
 
 var spareChunks = sync.Pool{New: func() any { return new([chunkBytes]byte) }}
@@ -29,6 +31,9 @@ var spareChunks = sync.Pool{New: func() any { return new([chunkBytes]byte) }}
 func (s *slot) remember(r *slotlog.Request) {
 	if len(s.recent) == 0 && (len(r.Body) == 0 || r.Version.N%16 != 0 || s.l.logged.Size(s.n) < largeSlot) {
 		return
+	}
+	for len(s.recent) > 1 && s.recent[0].number <= r.Level {
+		s.forgetOne()
 	}
 	before := 0
 	switch n := len(s.recent); {
@@ -44,7 +49,8 @@ func (s *slot) remember(r *slotlog.Request) {
 		s.recent = append(s.recent, chunk{requests: spareChunks.Get().(*[chunkBytes]byte)[:0]})
 	}
 	c := &s.recent[len(s.recent)-1]
-	if c.requests, c.tick = r.Append(c.requests), s.l.ticks.Load(); cap(c.requests) == before {
+	c.tick, c.number = s.l.ticks.Load(), r.Version.N
+	if c.requests = r.Append(c.requests); cap(c.requests) == before {
 		return
 	}
 	for kept := s.l.kept.Add(int64(cap(c.requests) - before)); kept > recentBytes && len(s.recent) > 0; {

@@ -44,3 +44,38 @@ func TestRecentWrites(t *testing.T) {
 		t.Errorf("%d bytes are left", s.l.kept.Load())
 	}
 }
+
+// TestWritesThatAllHave checks that a slot keeps a write while an owner may lack it, and not much longer.
+func TestWritesThatAllHave(t *testing.T) {
+	const open = 100
+	s := &slot{l: new(Log), recent: []chunk{{}}}
+	at := func(n uint64) slotlog.Version { return slotlog.Version{Term: 1, N: n} }
+	for n := range uint64(2000) {
+		level := max(n, open) - open
+		s.remember(&slotlog.Request{Kind: slotlog.Append, Before: at(n), Version: at(n + 1), Level: level, Body: make([]byte, 3000)})
+		if _, ok := between(s.recent, at(level), at(n+1)); !ok {
+			t.Fatalf("the writes from %d to %d are not there", level, n+1)
+		}
+		if kept := s.l.kept.Load(); kept > open*3100+3*chunkBytes {
+			t.Fatalf("%d bytes are kept", kept)
+		}
+	}
+}
+
+func TestLevel(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		seq, n   uint64
+		accepted [2]uint64
+		want     uint64
+	}{
+		{"the slower follower counts", 10, 500, [2]uint64{9, 7}, 497},
+		{"a follower may lack writes of earlier terms", 10, 500, [2]uint64{9, 0}, 0},
+		{"most messages were reads", 1000, 5, [2]uint64{999, 2}, 0},
+	} {
+		l := leadership{seq: tt.seq, followers: []follower{{accepted: tt.accepted[0]}, {accepted: tt.accepted[1]}}}
+		if got := l.level(tt.n); got != tt.want {
+			t.Errorf("%s: the level is %d, want %d", tt.name, got, tt.want)
+		}
+	}
+}

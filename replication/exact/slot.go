@@ -75,7 +75,7 @@ const (
 // stateNow returns the state, including whether it is lost. The caller must hold mu.
 func (s *slot) stateNow() slotlog.State {
 	state := s.state
-	state.Lost = s.l.lost[s.n].Load()
+	state.Lost = s.l.lost.Has(s.n)
 	return state
 }
 
@@ -86,10 +86,13 @@ func (s *slot) queueOf(j *Job) *queue {
 	return &s.own
 }
 
+// free reports whether the turn can be taken at once. The caller must hold mu.
+func (s *slot) free() bool { return !s.busy && !s.driving && len(s.turns) == 0 }
+
 // inTurn has x begin when it gets the turn.
 func (s *slot) inTurn(x turn) {
 	s.mu.Lock()
-	if !s.busy && !s.driving && len(s.turns) == 0 {
+	if s.free() {
 		s.busy = true
 		s.mu.Unlock()
 		x.begin()

@@ -44,7 +44,7 @@ func (l *Log) states() []slotState {
 	all := make([]slotState, 0, l.listed.Load())
 	defer func() { l.listed.Store(int32(len(all))) }()
 	for n := range uint16(engine.Slots) {
-		state := slotlog.State{Lost: l.lost[n].Load()}
+		state := slotlog.State{Lost: l.lost.Has(n)}
 		if s := l.slotIfAny(n); s != nil {
 			s.mu.Lock()
 			state = s.stateNow()
@@ -259,7 +259,7 @@ func sameList(a, b []ring.ID) bool { return len(a) == len(b) && (len(a) == 0 || 
 func (x *surveyor) judgeSlot(v *View, n uint16, state slotlog.State, f slotlog.Finding, gains bool, t *todo) {
 	l := x.l
 	if f.Unused && state.Lost {
-		l.lost[n].Store(false)
+		l.lost.Remove(n)
 	}
 	x.arrived[n] = x.arrived[n] || f.Arrived
 	awaited, renew := gains && !x.arrived[n], f.Renew && state.Lost
@@ -319,7 +319,7 @@ func (x *surveyor) level(needs []need) {
 func (x *surveyor) dropAll(v *View, slots []uint16) {
 	l, t := x.l, x.l.o.Tasks
 	for _, n := range slots {
-		if l.lost[n].Store(false); !l.logged.Used(n) || l.closed() {
+		if l.lost.Remove(n); !l.logged.Used(n) || l.closed() {
 			continue
 		}
 		s := l.slot(n)

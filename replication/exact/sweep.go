@@ -174,7 +174,7 @@ func (s *slot) drop(t task.Tasks, keep bool) error {
 	from := s.state
 	s.mu.Unlock()
 	apply := func(changes []byte, to slotlog.State) error {
-		_, err := await(t, func(done func(replica.Applied, error)) { s.l.logged.Apply(s.n, changes, from, to, applied(done)) })
+		_, err := s.apply(t, changes, from, to)
 		if err == nil {
 			from = to
 			s.restart(to)

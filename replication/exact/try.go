@@ -36,7 +36,7 @@ func (s *slot) tryTurn() bool {
 	epoch, v := s.l.epoch.Load(), s.l.view.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.busy || s.driving || len(s.turns) > 0 || s.own.head != nil || v == nil || !s.usual(v, epoch) || s.l.closed() {
+	if !s.free() || s.own.head != nil || v == nil || !s.usual(v, epoch) || s.l.closed() {
 		return false
 	}
 	s.busy, s.failures = true, 0

@@ -10,6 +10,7 @@ import (
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/ring"
 )
 
 // The entries of a slot's log are those of a node that stands alone, all in the slot, and those of these spaces.
@@ -64,9 +65,9 @@ type Logged struct {
 	store *Store // for the values. It has no goroutine, because only the log may change them
 	life  int64  // of a claim, in ms
 
-	used    [engine.Slots]atomic.Bool // the slot has had a log since the start
-	due     [engine.Slots][2]dueTime  // of the keys, and of other entries: see TakeDue
-	anyDue  dueTime                   // of all slots
+	used    ring.Marks               // the slots that have had a log since the start
+	due     [engine.Slots][2]dueTime // of the keys, and of other entries: see TakeDue
+	anyDue  dueTime                  // of all slots
 	claims  atomic.Int64
 	garbage atomic.Int64 // removed collections that still have pages
 
@@ -88,7 +89,7 @@ func (s *Store) OpenLogged(life time.Duration) *Logged {
 	for slot := range uint16(engine.Slots) {
 		l.due[slot][0].Store(never)
 		if l.due[slot][1].Store(never); s.eng.Len(slot, stateSpace) > 0 {
-			l.used[slot].Store(true)
+			l.used.Add(slot)
 			l.AllDueBy(slot, 0)
 			l.claims.Add(s.eng.Len(slot, claimSpace))
 			l.garbage.Add(s.eng.Len(slot, garbageSpace))
@@ -123,8 +124,8 @@ func (s *Store) Holders(database uint8) []*Store {
 // Logged returns the logged part of a store, or nil.
 func (s *Store) Logged() *Logged { return s.logged }
 
-// Prefetch announces entries that will probably be written next. It changes the slice.
-func (l *Logged) Prefetch(keys []engine.Key) {
+// prefetch announces entries that will probably be written next. It changes the slice.
+func (l *Logged) prefetch(keys []engine.Key) {
 	if l.store.eng.Prefetch(keys, MetaOnly); !l.KeepsStates() {
 		return
 	}
@@ -135,7 +136,7 @@ func (l *Logged) Prefetch(keys []engine.Key) {
 	l.store.eng.Prefetch(keys, MetaOnly)
 }
 
-// prefetchPlain is Prefetch for plain keys that may be logged.
+// prefetchPlain is prefetch for plain keys that may be logged.
 func (l *Logged) prefetchPlain(keys []engine.Key) {
 	var few *[prefetch.Items]engine.Key
 	for some := range slices.Chunk(keys, len(few)) {
@@ -149,7 +150,7 @@ func (l *Logged) prefetchPlain(keys []engine.Key) {
 			}
 		}
 		if n > 0 {
-			l.Prefetch(few[:n])
+			l.prefetch(few[:n])
 			clear(few[:n])
 		}
 	}
@@ -172,12 +173,13 @@ func (l *Logged) KeepsStates() bool { return !l.plain.volatile }
 func (l *Logged) Claims() int64 { return max(l.claims.Load(), 0) }
 
 // Used reports whether a slot has had a log since the start.
-func (l *Logged) Used(slot uint16) bool { return l.used[slot].Load() }
+func (l *Logged) Used(slot uint16) bool { return l.used.Has(slot) }
 
-// Size returns the number of entries of a slot's log.
-func (l *Logged) Size(slot uint16) (n int64) {
-	for _, space := range Spaces(slot) {
-		n += l.store.eng.Len(slot, space)
+// Size returns about the number of keys and pages of a slot's log.
+func (l *Logged) Size(slot uint16) int64 {
+	n := l.store.eng.Len(slot, loggedSpace) + l.store.eng.Len(slot, pageSpace)
+	if slot > 0 && slot%slotFactor == 0 {
+		n += l.store.eng.Len(slot, uint8(slot/slotFactor))
 	}
 	return n
 }
@@ -249,7 +251,7 @@ func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
 
 // holds reports whether a plain key is logged here. ok has the meaning that it has in engine.Txn.More.
 func (l *Logged) holds(e *engine.Txn, k *engine.Key) (yes, ok bool) {
-	if !l.used[k.Slot].Load() {
+	if !l.used.Has(k.Slot) {
 		return false, true
 	}
 	for _, space := range [...]uint8{loggedSpace, claimSpace} {

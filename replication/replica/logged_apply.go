@@ -13,37 +13,46 @@ import (
 // ErrDiffers means that an entry is not the one that a change was made for. Nothing has changed.
 var ErrDiffers = errors.New("replica: an entry differs from the leader's")
 
-// Applied is the result of Apply.
+// Applied is the result of a write that was passed to Apply.
 type Applied struct {
 	Pos     engine.Position
 	Covered bool // see slotlog.Answer
 	Err     error
 }
 
-// Applier gets the result of Apply.
+// Applier gets the result of a write.
 type Applier interface{ Applied(Applied) }
 
-// Apply stores the changes of a slot that a leader has sent, and the state that follows, in one transaction. The zero
-// state is stored by removing the previous one. changes must not change until the end.
-func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done Applier) {
+// Sent is a write that the leader of a slot has sent, and the state that follows from it. The zero state is stored by
+// removing the previous one.
+type Sent struct {
+	Slot     uint16
+	Changes  []byte
+	From, To slotlog.State
+	Done     Applier
+}
+
+// Apply stores writes of different slots in one transaction. Each is stored whole or not at all, and has a result of its
+// own. A write must not change until its Done is called.
+func (l *Logged) Apply(writes ...*Sent) {
 	a, _ := l.appliers.Get().(*applier)
 	if a == nil {
 		a = &applier{l: l}
 		a.eng.Step = a
 	}
-	a.from, a.to, a.done = from, to, done
-	err := a.read(slot, changes)
-	if !l.Used(slot) {
-		l.used[slot].Store(true)
+	a.parts, a.changes, a.eng.Keys, a.eng.Mode = a.parts[:0], a.changes[:0], a.eng.Keys[:0], MetaOnly
+	a.tallies, a.rests = a.tallies[:0], a.rests[:0]
+	size := 0
+	for _, w := range writes {
+		a.add(w)
+		size += len(w.Changes)
 	}
-	if err != nil || len(a.eng.Keys) == 0 {
-		a.result = Applied{Err: err}
+	switch {
+	case len(a.eng.Keys) == 0:
 		a.end()
-		return
-	}
-	if len(changes) < engine.Large && l.store.eng.Try(&a.eng) {
+	case size < engine.Large && l.store.eng.Try(&a.eng):
 		a.Done(&a.eng)
-	} else {
+	default:
 		l.store.eng.Start(&a.eng)
 	}
 }
@@ -51,44 +60,62 @@ func (l *Logged) Apply(slot uint16, changes []byte, from, to slotlog.State, done
 // keepEdited bounds the memory for edited values that an applier keeps, in bytes.
 const keepEdited = 1 << 20
 
-// applier is the step of Apply. It is reused. Its keys are those of the changes, and perhaps the version and the promise.
+// applier is the step of Apply. It is reused.
 type applier struct {
-	l        *Logged
-	eng      engine.Txn
-	changes  []slotlog.Change
-	from, to slotlog.State
-	done     Applier
+	l       *Logged
+	eng     engine.Txn
+	parts   []appliedPart
+	changes []slotlog.Change // of all parts
 
-	values  []byte // memory for edited values
-	tallies []tally
+	values  []byte  // memory for edited values
+	tallies []tally // of the changes that count, in their order
 	rests   []rest
-	moving  bool // a change so far is a moving claim
-	result  Applied
 }
 
-// read decodes the changes, and prepares the transaction.
-func (a *applier) read(slot uint16, changes []byte) error {
-	a.changes, a.eng.Keys, a.eng.Mode = a.changes[:0], a.eng.Keys[:0], MetaOnly
-	a.tallies, a.rests, a.result = a.tallies[:0], a.rests[:0], Applied{}
-	r := slotlog.NewReader(changes)
+// appliedPart is the part of one write in a transaction. Its keys are those of its changes, and perhaps the version and the
+// promise.
+type appliedPart struct {
+	*Sent
+	key, keys       int // the index of its first key, and their number
+	change, changes int // likewise
+	malformed       bool
+	moving          bool // a change so far is a moving claim
+	result          Applied
+}
+
+// add adds a write to the transaction.
+func (a *applier) add(w *Sent) {
+	a.l.used.Add(w.Slot)
+	a.parts = append(a.parts, appliedPart{})
+	p := &a.parts[len(a.parts)-1]
+	p.Sent, p.key, p.change = w, len(a.eng.Keys), len(a.changes)
+	if p.result.Err = a.read(w); p.result.Err != nil {
+		p.malformed, a.eng.Keys, a.changes = true, a.eng.Keys[:p.key], a.changes[:p.change]
+	}
+	p.keys, p.changes = len(a.eng.Keys)-p.key, len(a.changes)-p.change
+}
+
+// read decodes the changes of a write, and adds their keys.
+func (a *applier) read(w *Sent) error {
+	r := slotlog.NewReader(w.Changes)
 	for r.More() {
-		a.changes = append(a.changes, slotlog.Change{})
-		c := &a.changes[len(a.changes)-1]
-		if r.Change(c); !inLogOf(slot, c.Space) {
+		a.changes, a.eng.Keys = append(a.changes, slotlog.Change{}), append(a.eng.Keys, engine.Key{})
+		c, k := &a.changes[len(a.changes)-1], &a.eng.Keys[len(a.eng.Keys)-1]
+		if r.Change(c); !inLogOf(w.Slot, c.Space) {
 			return slotlog.ErrFormat
 		}
 		if c.Edits() || c.Space == claimSpace && isMoving(c.Meta) { // a moving claim is compared with the plain record
 			a.eng.Mode = Write
 		}
-		a.eng.Keys = append(a.eng.Keys, engine.Key{Slot: slot, Space: c.Space, Hash: engine.Hash(c.Name), Name: c.Name})
+		k.Slot, k.Space, k.Hash, k.Name = w.Slot, c.Space, engine.Hash(c.Name), c.Name
 	}
 	if !a.l.KeepsStates() {
 		return r.End()
 	}
-	a.eng.Keys = append(a.eng.Keys, versionKey(slot))
+	a.eng.Keys = append(a.eng.Keys, versionKey(w.Slot))
 	// A promise that follows from the version needs no entry.
-	if a.from.Incomplete != a.to.Incomplete || a.to.Promised != a.to.Version.Term || a.to.Promised == 0 {
-		a.eng.Keys = append(a.eng.Keys, promiseKey(slot))
+	if w.From.Incomplete != w.To.Incomplete || w.To.Promised != w.To.Version.Term || w.To.Promised == 0 {
+		a.eng.Keys = append(a.eng.Keys, promiseKey(w.Slot))
 	}
 	return r.End()
 }
@@ -104,31 +131,58 @@ func inLogOf(slot uint16, space uint8) bool {
 
 // Decide implements engine.Step.
 func (a *applier) Decide(e *engine.Txn) {
-	a.values, a.rests, a.result = a.values[:0], a.rests[:0], Applied{}
-	a.moving = false
-	for i := range a.changes {
-		if !a.change(e, i) {
+	a.values, a.rests = a.values[:0], a.rests[:0]
+	for i := range a.parts {
+		p, rests := &a.parts[i], len(a.rests)
+		switch {
+		case p.malformed || a.decide(e, p):
+		case e.Again():
 			clear(e.New)
+			return
+		default:
+			clear(e.New[p.key : p.key+p.keys])
+			a.rests = a.rests[:rests]
+		}
+	}
+	for p := range a.stored {
+		for i := p.key; i < p.key+p.changes; i++ {
+			a.count(&e.Keys[i], &e.Old[i], &e.New[i])
+		}
+	}
+}
+
+// stored yields the parts that have no error.
+func (a *applier) stored(yield func(*appliedPart) bool) {
+	for i := range a.parts {
+		if p := &a.parts[i]; p.result.Err == nil && !yield(p) {
 			return
 		}
 	}
-	if to := e.New[len(a.changes):]; len(to) > 0 {
-		state := []engine.Change{
-			pair(uint64(a.to.Version.Term), a.to.Version.N), pair(uint64(a.to.Promised), uint64(one(a.to.Incomplete))),
+}
+
+// decide decides on one part. It returns false if the part has failed, or if Decide must be called again.
+func (a *applier) decide(e *engine.Txn, p *appliedPart) (ok bool) {
+	p.result, p.moving = Applied{}, false
+	for i := range p.changes {
+		if !a.change(e, p, &a.changes[p.change+i], p.key+i) {
+			return false
 		}
-		if a.to.Promised == 0 {
+	}
+	if to := e.New[p.key+p.changes : p.key+p.keys]; len(to) > 0 {
+		state := []engine.Change{
+			pair(uint64(p.To.Version.Term), p.To.Version.N), pair(uint64(p.To.Promised), uint64(one(p.To.Incomplete))),
+		}
+		if p.To.Promised == 0 {
 			state[0].Action, state[1].Action = engine.Delete, engine.Delete
 		}
 		copy(to, state)
 	}
-	for i := range a.changes {
-		a.count(&e.Keys[i], &e.Old[i], &e.New[i])
-	}
+	return true
 }
 
-// change decides on change i. It returns false if Decide must return.
-func (a *applier) change(e *engine.Txn, i int) (ok bool) {
-	c, to := &a.changes[i], &e.New[i]
+// change is decide for the change of key i.
+func (a *applier) change(e *engine.Txn, p *appliedPart, c *slotlog.Change, i int) (ok bool) {
+	to := &e.New[i]
 	if c.Removes {
 		to.Action = engine.Delete
 		return true
@@ -136,7 +190,7 @@ func (a *applier) change(e *engine.Txn, i int) (ok bool) {
 	to.Action, to.Meta = engine.Put, c.Meta
 	to.Varies = c.Space == pageSpace || isKeys(c.Space) && typeOf(&to.Meta) != record.String
 	if to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values); !ok {
-		a.result.Err = ErrDiffers
+		p.result.Err = ErrDiffers
 		return false
 	}
 	if c.Space != claimSpace {
@@ -145,11 +199,11 @@ func (a *applier) change(e *engine.Txn, i int) (ok bool) {
 	claim, err := slotlog.DecodeClaim(to.Body)
 	switch {
 	case err != nil:
-		a.result.Err = err
+		p.result.Err = err
 		return false
 	case claim.Moving:
 		covered, ok := covers(e, e.Keys[i], &claim)
-		a.result.Covered, a.moving = covered && (a.result.Covered || !a.moving), true
+		p.result.Covered, p.moving = covered && (p.result.Covered || !p.moving), true
 		return ok
 	case !claim.Rest.IsZero() && a.l.trusts(c.Meta, a.l.store.clock.Milli()): // an old record could undo a reaping
 		a.rests = append(a.rests, restOf(e.Keys[i], claim.Rest))
@@ -170,42 +224,57 @@ func covers(e *engine.Txn, k engine.Key, c *slotlog.Claim) (yes, ok bool) {
 
 // count adds a change to the counters.
 func (a *applier) count(k *engine.Key, old *engine.Entry, c *engine.Change) {
-	s, t := a.l.store, tally{}
-	a.l.changed(k, old, c)
-	if isKeys(k.Space) {
-		if old.Found {
-			t.before = s.stateOf(k, &old.Meta)
-		}
-		if c.Action == engine.Put {
-			t.after = s.stateOf(k, &c.Meta)
-		}
-		if old.Found != (c.Action == engine.Put) {
-			s.versionOfMissing(k).Add(1)
-			c.Use = s.policy.Load().Fresh(s.clock.Milli())
-		}
-		s.entryChanged(k, t.before, t.after)
+	a.tallies = append(a.tallies, tally{})
+	s, t := a.l.store, &a.tallies[len(a.tallies)-1]
+	if a.l.changed(k, old, c); !isKeys(k.Space) {
+		return
 	}
-	a.tallies = append(a.tallies, t)
+	if old.Found {
+		s.setState(&t.before, k, &old.Meta)
+	}
+	if c.Action == engine.Put {
+		s.setState(&t.after, k, &c.Meta)
+	}
+	if old.Found != (c.Action == engine.Put) {
+		s.versionOfMissing(k).Add(1)
+		c.Use = s.policy.Load().Fresh(s.clock.Milli())
+	}
+	s.entryChanged(k, t.before, t.after)
 }
 
 // Done implements engine.Step.
 func (a *applier) Done(e *engine.Txn) {
-	if a.result.Pos = e.Pos; e.Err != nil {
-		a.result.Err = e.Err
-		for i := range a.tallies {
-			a.l.store.uncount(&e.Keys[i], &a.tallies[i])
-		}
-	}
-	if a.result.Err != nil {
-		a.end()
+	if e.Err != nil {
+		a.failed(e)
 		return
 	}
-	a.report()
-	if len(a.rests) == 0 {
+	for i := range a.parts {
+		a.parts[i].result.Pos = e.Pos
+	}
+	if a.report(); len(a.rests) == 0 {
 		a.end()
 		return
 	}
 	a.l.merge(a.rests, a.end)
+}
+
+// failed continues after an error of the engine. Several writes run again, each by itself, because a damaged entry must
+// not fail the writes of other slots.
+func (a *applier) failed(e *engine.Txn) {
+	tallies := a.tallies
+	for p := range a.stored {
+		for i := p.key; i < p.key+p.changes && len(tallies) > 0; i, tallies = i+1, tallies[1:] {
+			a.l.store.uncount(&e.Keys[i], &tallies[0])
+		}
+	}
+	if len(a.parts) == 1 {
+		a.parts[0].result = Applied{Pos: e.Pos, Err: e.Err}
+		a.end()
+		return
+	}
+	for i := range a.parts {
+		a.l.Apply(a.parts[i].Sent)
+	}
 }
 
 // report reports the keys that have changed.
@@ -215,9 +284,11 @@ func (a *applier) report() {
 		return
 	}
 	var changes []Change
-	for i := range a.changes {
-		if c := &a.changes[i]; isKeys(c.Space) {
-			changes = append(changes, Change{Name: c.Name})
+	for p := range a.stored {
+		for _, k := range a.eng.Keys[p.key : p.key+p.changes] {
+			if isKeys(k.Space) {
+				changes = append(changes, Change{Name: k.Name})
+			}
 		}
 	}
 	if len(changes) > 0 {
@@ -225,19 +296,20 @@ func (a *applier) report() {
 	}
 }
 
-// end reports the result. a may be in use again then.
+// end reports the results. a may be in use again then.
 func (a *applier) end() {
-	done, result := a.done, a.result
+	for i := range a.parts {
+		a.parts[i].Done.Applied(a.parts[i].result)
+	}
 	if cap(a.changes) <= keepKeys && cap(a.values) <= keepEdited {
+		clear(a.parts)
 		clear(a.changes)
 		clear(a.rests)
 		clear(a.eng.Keys)
 		clear(a.eng.Old)
 		clear(a.eng.New)
-		a.done = nil
 		a.l.appliers.Put(a)
 	}
-	done.Applied(result)
 }
 
 // rest is what a settled claim leaves of a plain record.

@@ -271,7 +271,7 @@ func (j *Journal) record(e *engine.Txn) bool {
 func (l *Logged) Lead(slot uint16, previous slotlog.Version, j *Journal, done func(slotlog.History, engine.Position, error)) {
 	var history slotlog.History
 	j.l = l
-	l.used[slot].Store(true)
+	l.used.Add(slot)
 	l.run(Write, []engine.Key{historyKey(slot), promiseKey(slot)}, func(e *engine.Txn) {
 		history, _ = slotlog.DecodeHistory(e.Old[0].Value)
 		history, j.Changes = history.Add(previous), j.Changes[:0]

@@ -41,6 +41,35 @@ func TestEdits(t *testing.T) {
 	})
 }
 
+// TestMessages checks that requests and answers survive their short forms and their long ones.
+func TestMessages(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		number := func() uint64 { return rapid.Uint64Max(2).Draw(t, "number") }
+		flag := func() bool { return rapid.Bool().Draw(t, "flag") }
+		version := func() Version { return Version{Term(number()), number()} }
+		body := rapid.SampledFrom([][]byte{{}, []byte("body")}).Draw(t, "body")
+		r := Request{Kind(number()), 7, Term(number()), flag(), number(), version(), version(), number(), 9, body}
+		if flag() {
+			r.Number, r.Before.Term, r.Version = 0, r.Term, Version{r.Term, r.Before.N + 1}
+		}
+		if got, err := readAll((*Reader).Request)(r.Append(nil)); err != nil || !reflect.DeepEqual(got, r) {
+			t.Fatalf("%+v became %+v, %v", r, got, err)
+		}
+		a, state := Answer{Status: Status(number()), Covered: flag(), Current: flag(), Body: body}, State{Lost: flag()}
+		state.Version, state.Promised = version(), Term(number())
+		a.Tell(&r, state)
+		got := Answer{State: State{Promised: 8}, Body: []byte("of the previous answer")}
+		reader := NewReader(a.Append(nil))
+		reader.Answer(&got)
+		if got.Body = append([]byte{}, got.Body...); reader.End() != nil || !reflect.DeepEqual(got, a) {
+			t.Fatalf("%+v became %+v, %v", a, got, reader.End())
+		}
+		if got.Lost != state.Lost || (a.Status != Accepted || r.Kind == Promise) && got.State != state {
+			t.Fatalf("the answer to %+v has %+v, want %+v", r, got.State, state)
+		}
+	})
+}
+
 // FuzzDecoders checks that what is decoded stays the same when it is encoded and decoded again.
 func FuzzDecoders(f *testing.F) {
 	w, page := written(record.Versioned{}, 10, 100, "value"), bytes.Repeat([]byte("page"), 60)

@@ -34,49 +34,81 @@ type Request struct {
 	Number uint64
 
 	Before, Version Version    // of the slot, before and after the request
+	Level           uint64     // all owners have the writes up to this number; may be too small
 	Time            record.HLC // of the leader's clock
 	Body            []byte     // changes, or the ranges to compare
 }
 
-// Append appends the encoding of r: its fields in their order. Time has 8 bytes, and other numbers are uvarints.
+// follows reports whether the request is the next write of its term, as most are.
+func (r *Request) follows() bool {
+	return r.Number == 0 && r.Before.Term == r.Term && r.Version == Version{r.Term, r.Before.N + 1}
+}
+
+// Append appends the encoding of r: its fields in their order. Time has 8 bytes, and other numbers are uvarints. A second
+// flag beside Whole says that it is the next write of its term. Then Before.N stands for the number and both versions.
 func (r *Request) Append(b []byte) []byte {
 	b = binary.AppendUvarint(append(b, byte(r.Kind)), uint64(r.Slot))
-	b = binary.AppendUvarint(appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole), r.Number)
-	b = appendVersion(appendVersion(b, r.Before), r.Version)
-	return AppendBytes(binary.LittleEndian.AppendUint64(b, uint64(r.Time)), r.Body)
+	follows := r.follows()
+	if b = appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole, follows); follows {
+		b = binary.AppendUvarint(b, r.Before.N)
+	} else {
+		b = appendVersion(appendVersion(binary.AppendUvarint(b, r.Number), r.Before), r.Version)
+	}
+	return AppendBytes(binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, r.Level), uint64(r.Time)), r.Body)
 }
 
 // MaxSize returns a bound for the length of the encoding of r.
-func (r *Request) MaxSize() int { return 10*binary.MaxVarintLen64 + len(r.Body) }
+func (r *Request) MaxSize() int { return 11*binary.MaxVarintLen64 + len(r.Body) }
 
 // Request reads a request.
 func (r *Reader) Request(to *Request) {
 	to.Kind, to.Slot, to.Term = Kind(r.Below(int(kinds))), uint16(r.Below(ring.Slots)), Term(r.Number())
-	r.flags(&to.Whole)
-	to.Number, to.Before, to.Version = r.Number(), r.version(), r.version()
-	to.Time, to.Body = record.HLC(r.Fixed()), r.Bytes()
+	var follows bool
+	if r.flags(&to.Whole, &follows); follows {
+		n := r.Number()
+		to.Number, to.Before, to.Version = 0, Version{to.Term, n}, Version{to.Term, n + 1}
+	} else {
+		to.Number, to.Before, to.Version = r.Number(), r.version(), r.version()
+	}
+	to.Level, to.Time, to.Body = r.Number(), record.HLC(r.Fixed()), r.Bytes()
 }
 
 // Answer is the answer to a Request.
 type Answer struct {
 	Status  Status
-	State        // after the request
+	State        // after the request: see Tell
 	Covered bool // the write has moving claims, and these have seen all plain writes that the owner has of their keys
 	Current bool // the owner's plain records count for reads
 	Body    []byte
 }
 
-// Append appends the encoding of a.
+// Tell sets the state of an answer that has its status. A leader knows the state that follows from an accepted write or
+// confirmation, so it is only told whether the owner has lost data.
+func (a *Answer) Tell(r *Request, s State) {
+	if a.Status == Accepted && (r.Kind == Append || r.Kind == Confirm) {
+		s = State{Lost: s.Lost}
+	}
+	a.State = s
+}
+
+// Append appends the encoding of a: the status, the flags, and the state and the body unless both are empty.
 func (a *Answer) Append(b []byte) []byte {
-	b = a.State.Append(append(b, byte(a.Status)))
-	return AppendBytes(appendFlags(b, a.Covered, a.Current), a.Body)
+	more := a.State != State{} || len(a.Body) > 0
+	if b = appendFlags(append(b, byte(a.Status)), a.Covered, a.Current, more); !more {
+		return b
+	}
+	return AppendBytes(a.State.Append(b), a.Body)
 }
 
 // Answer reads an answer.
 func (r *Reader) Answer(to *Answer) {
-	to.Status, to.State = Status(r.Below(int(Failed)+1)), r.State()
-	r.flags(&to.Covered, &to.Current)
-	to.Body = r.Bytes()
+	var more bool
+	to.Status = Status(r.Below(int(Failed) + 1))
+	if r.flags(&to.Covered, &to.Current, &more); more {
+		to.State, to.Body = r.State(), r.Bytes()
+	} else {
+		to.State, to.Body = State{}, nil
+	}
 }
 
 // Append appends the encoding of s.
