@@ -129,6 +129,9 @@ func (c *common) Append(b []byte) []byte {
 	return c.pages.append(b)
 }
 
+// maxSpare bounds a buffer that a collection keeps for its next use, in bytes.
+const maxSpare = 8 << 10
+
 // Body is Append without a copy if the collection is small. The result is valid until the next Reset.
 func (c *common) Body() []byte {
 	root := &c.trees[0].root

@@ -28,7 +28,7 @@ func uint48(b []byte) uint64 {
 
 // add stores a part of a page that was split as a new page. It returns its value in the branch above.
 func (t *tree) add(x part) (child []byte) {
-	child = make([]byte, childSize)
+	child = t.pages.mem.take(childSize)
 	putUint48(child, t.pages.add(x.b))
 	putUint48(child[idSize:], uint64(x.count))
 	if t.order == byHash {

@@ -189,13 +189,13 @@ func (t *tree) fill(n, width int, at func(i int) item) {
 		x := at(i)
 		if len(items) > 0 && sum+x.size()/2 > size {
 			if s, ok := t.separator(t.flags, &items[len(items)-1], &x); ok {
-				parts[len(parts)-1].fill(t.flags, items)
+				parts[len(parts)-1].fill(&t.pages.mem, t.flags, items)
 				parts, items, sum = append(parts, part{separator: s}), items[:0], 0
 			}
 		}
 		items, sum = append(items, x), sum+x.size()
 	}
-	parts[len(parts)-1].fill(t.flags, items)
+	parts[len(parts)-1].fill(&t.pages.mem, t.flags, items)
 	t.n, t.pages.edited = int64(n), true
 	t.grow(parts)
 }

@@ -20,8 +20,7 @@ type page struct {
 	own   bool   // nothing else refers to b, so b may be changed in place
 	dirty bool   // it was changed since it was read
 	text  []byte // memory for the text of integers
-	spare []byte // memory for the next copy of b
-	last  []byte // memory of the last copy
+	mem   *arena // for copies of b; may be nil
 }
 
 // The flags of a page.

@@ -16,8 +16,11 @@ func (x *item) size() int {
 }
 
 // items returns all items.
-func (p *page) items() []item {
-	items := make([]item, p.len(), p.len()+1)
+func (p *page) items() []item { return p.itemsIn(nil) }
+
+// itemsIn is items in the memory of a slice. There is room for one more.
+func (p *page) itemsIn(items []item) []item {
+	items = slices.Grow(items[:0], p.len()+1)[:p.len()]
 	off := pageHead
 	for i := range items {
 		items[i].key, items[i].value, off = p.item(off)
@@ -27,7 +30,7 @@ func (p *page) items() []item {
 
 // pack returns a page with some items, at least one. If flags contain integers and all keys are
 // integers, it is a page of integers.
-func pack(flags byte, items []item) []byte {
+func pack(mem *arena, flags byte, items []item) []byte {
 	if flags&integers != 0 {
 		if b, ok := packIntegers(items); ok {
 			return b
@@ -41,8 +44,8 @@ func pack(flags byte, items []item) []byte {
 		size += x.size()
 		same = same && len(x.key) == k && len(x.value) == v
 	}
-	p := page{b: make([]byte, pageHead, size)}
-	p.b[0] = flags
+	p := page{b: mem.take(size)[:pageHead]}
+	p.b[0], p.b[3], p.b[4] = flags, 0, 0
 	if same {
 		p.b[0], p.b[3], p.b[4] = flags|sameLengths, byte(k), byte(v)
 	}
@@ -101,40 +104,23 @@ func (p *page) splice(off, cut, n int) []byte {
 	if p.own && size <= cap(old) {
 		p.b = old[:size]
 	} else {
-		p.b = p.memory(size)
+		room := min(size/4, 1024) + 32 // for more items
+		p.b, p.own = p.mem.take(size + room)[:size], true
 		copy(p.b, old[:off])
 	}
 	copy(p.b[off+n:], old[off+cut:])
 	return p.b[off : off+n]
 }
 
-// memory returns memory for a page of a size, with room for more items.
-func (p *page) memory(size int) []byte {
-	b := p.spare
-	if p.spare = nil; cap(b) < size {
-		b = make([]byte, size+min(size/4, 1024)+32)
-	}
-	p.own, p.last = true, b
-	return b[:size]
-}
-
-// reset sets the bytes of a page. The memory of the previous ones is used again.
-func (p *page) reset(b []byte) {
-	if p.spare == nil && cap(p.last) <= maxSpare {
-		p.spare = p.last
-	}
-	*p = page{b: b, spare: p.spare, text: p.text[:0]}
-}
-
-// maxSpare bounds the memory that a page keeps for its next use, in bytes.
-const maxSpare = 8 << 10
+// reset sets the bytes of a page, and the memory for their copies.
+func (p *page) reset(b []byte, mem *arena) { *p = page{b: b, mem: mem, text: p.text[:0]} }
 
 // insert inserts an item at an offset. In a page of integers, this must be the result of find.
 func (p *page) insert(off int, key, value []byte) {
 	n := p.len()
 	if !p.fits(key, value) {
 		items := slices.Insert(p.items(), p.index(off), item{key: key, value: value})
-		p.b, p.own = pack(p.b[0]&pageFlags, items), true
+		p.b, p.own = pack(p.mem, p.b[0]&pageFlags, items), true
 		return
 	}
 	p.put(p.splice(off, 0, p.sizeOf(key, value)), key, value)

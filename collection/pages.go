@@ -25,6 +25,7 @@ type pages struct {
 	order   []*page  // memory for changed
 	wanted  []uint64 // see want
 	stored  []Stored // memory for loadWanted
+	mem     arena
 }
 
 // keepPages bounds the memory that is kept for the next use, in pages.
@@ -37,21 +38,22 @@ func (s *pages) reset() {
 	if cap(s.order) > 2*keepPages {
 		s.order = nil
 	}
-	*s = pages{next: 1, open: s.open, pool: s.pool, order: s.order[:0], wanted: s.wanted, stored: s.stored}
+	s.mem.reset()
+	*s = pages{next: 1, open: s.open, pool: s.pool, order: s.order[:0], wanted: s.wanted, stored: s.stored, mem: s.mem}
 }
 
-// take returns a loaded page.
+// take returns a loaded or new page.
 func (s *pages) take(id uint64, b []byte) *page {
 	n := len(s.taken)
 	if n == keepPages {
-		return &page{id: id, b: b}
+		return &page{id: id, b: b, mem: &s.mem}
 	}
 	if n == len(s.pool) {
 		s.pool = append(s.pool, new(page))
 	}
 	s.taken = s.pool[:n+1]
 	p := s.pool[n]
-	p.reset(b)
+	p.reset(b, &s.mem)
 	p.id = id
 	s.open.set(p)
 	return p
@@ -152,7 +154,9 @@ func (s *pages) change(p *page) {
 func (s *pages) add(b []byte) (id uint64) {
 	id = s.next
 	s.next++
-	s.open.set(&page{id: id, b: b, own: true, dirty: true})
+	p := s.take(id, b)
+	p.own, p.dirty = true, true
+	s.keep(p)
 	return id
 }
 

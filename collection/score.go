@@ -43,7 +43,7 @@ func (t *tree) pad(member, score []byte) []byte {
 		items[j].value, wider = wider[:len(score)], wider[len(score):]
 	}
 	t.pages.change(p)
-	p.b, p.own = pack(t.flags, items), true
+	p.b, p.own = pack(p.mem, t.flags, items), true
 	t.at.off = p.offset(i)
 	return score
 }

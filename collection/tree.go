@@ -53,7 +53,7 @@ const maxDepth = 32
 // reset removes everything. Then call open or clear.
 func (t *tree) reset(pages *pages) {
 	t.pages, t.n = pages, 0
-	t.root.reset(nil)
+	t.root.reset(nil, &pages.mem)
 	t.expected.forget()
 }
 

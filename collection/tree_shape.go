@@ -94,7 +94,7 @@ func (t *tree) grow(parts []part) {
 		children[0].key = make([]byte, len(children[1].key)) // so that all may have the same length
 		limit := t.branchLimit()
 		if size <= limit || len(children) < 2*minBranch {
-			t.root.b, t.root.own = pack(branches|hasValues, children), true
+			t.root.b, t.root.own = pack(&t.pages.mem, branches|hasValues, children), true
 			return
 		}
 		size = max(size/(size/(limit*3/4)+1), size/len(children)*minBranch)
@@ -112,7 +112,9 @@ type part struct {
 // divide returns the parts into which to split a page. There is only one if the separators of all
 // items are equal.
 func (t *tree) divide(p *page, w where) []part {
-	items, flags := p.items(), t.flags
+	items, flags := p.itemsIn(t.pages.mem.items), t.flags
+	defer clear(items) // they would keep the page's memory alive
+	t.pages.mem.items = items
 	if p.has(branches) {
 		flags = branches | hasValues
 	} else if t.order == byHash {
@@ -137,14 +139,14 @@ func (t *tree) pack(flags byte, items []item, size int, w where) []part {
 		}
 		if i > from && full {
 			if s, ok := t.separator(flags, &items[i-1], &items[i]); ok {
-				parts[len(parts)-1].fill(flags, items[from:i])
+				parts[len(parts)-1].fill(&t.pages.mem, flags, items[from:i])
 				parts = append(parts, part{separator: s})
 				from, sum = i, 0
 			}
 		}
 		sum += x
 	}
-	parts[len(parts)-1].fill(flags, items[from:])
+	parts[len(parts)-1].fill(&t.pages.mem, flags, items[from:])
 	return parts
 }
 
@@ -164,8 +166,8 @@ func (t *tree) sizeOfParts(p *page, items []item, w where) (size int, _ where) {
 	return size / max(len(p.b)/(limit*3/4)+1, 2), w
 }
 
-func (x *part) fill(flags byte, items []item) {
-	x.b = pack(flags, items)
+func (x *part) fill(mem *arena, flags byte, items []item) {
+	x.b = pack(mem, flags, items)
 	p := page{b: x.b}
 	x.count = p.count()
 }
@@ -227,7 +229,7 @@ func (t *tree) merge(s step) bool {
 	t.pages.change(a)
 	t.addCount(s.page, left, b.count())
 	s.page.remove(right, 1)
-	a.b, a.own = pack(flags, items), true
+	a.b, a.own = pack(a.mem, flags, items), true
 	t.pages.free(b.id)
 	return true
 }
