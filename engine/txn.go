@@ -109,8 +109,8 @@ func (t *Txn) More(k Key) (i int, ok bool) {
 
 // Refers is an optional interface of Sources whose entries have a Ref.
 type Refers interface {
-	// ValueAt returns the value of an entry that the transaction has read.
-	ValueAt(k *Key, ref uint32) []byte
+	// ValueAt returns the value of an entry of a slot that the transaction has read.
+	ValueAt(slot uint16, ref uint32) []byte
 }
 
 // Add is More for an entry that Peek has returned with this Ref. If ref is not 0, the engine need not look
@@ -124,7 +124,7 @@ func (t *Txn) Add(k *Key, ref uint32) (i int, ok bool) {
 	t.Keys, t.Old, t.New = append(t.Keys, Key{}), append(t.Old, Entry{}), append(t.New, Change{})
 	to, old := &t.Keys[i], &t.Old[i] // setting the fields is faster than copying what was just built
 	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
-	old.Found, old.Ref, old.Value = true, ref, source.ValueAt(k, ref)
+	old.Found, old.Ref, old.Value = true, ref, source.ValueAt(k.Slot, ref)
 	return i, true
 }
 

@@ -136,8 +136,8 @@ func (e *Engine) Entry(t *engine.Txn, k engine.Key, change bool) (found engine.E
 }
 
 // ValueAt implements engine.Refers.
-func (e *Engine) ValueAt(k *engine.Key, at uint32) []byte {
-	return e.shards[shardOf(k.Slot)].heap.entry(ref(at)).value()
+func (e *Engine) ValueAt(slot uint16, at uint32) []byte {
+	return e.shards[shardOf(slot)].heap.entry(ref(at)).value()
 }
 
 // take locks more shards for a transaction. It never waits for a lock, because the transaction holds others.
@@ -190,7 +190,11 @@ func (e *Engine) applyMany(t *engine.Txn, large []ref) error {
 		}
 	}
 	var buf [16]ref
-	staged := slices.Grow(buf[:0], len(t.Keys))
+	staged := buf[:0]
+	if len(t.Keys) > len(buf) {
+		var more [512]ref // on the stack, too, but cleared only if it is needed
+		staged = slices.Grow(more[:0], len(t.Keys))
+	}
 	for i := range t.Keys {
 		r, err := e.stageOne(t, i, large)
 		if err != nil {

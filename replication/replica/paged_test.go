@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"encoding/binary"
 	"fmt"
 	"testing"
 
@@ -151,5 +152,41 @@ func TestPagesOutsideOfRecords(t *testing.T) {
 		if n, notes := s.entries(pageSpace), s.entries(garbageSpace)+s.entries(noteSpace); n != 0 || notes != 0 {
 			t.Errorf("%s: %d pages remain, and %d notes", name, n, notes)
 		}
+	}
+}
+
+// TestPagesLeaveLittleGarbage adds members to a large hash. Only the split of a page may allocate.
+func TestPagesLeaveLittleGarbage(t *testing.T) {
+	s := Open(Options{Engine: memory.New(), Clock: record.NewClock(func() int64 { return 1e12 }), Actor: 1, Manual: true})
+	defer s.Close()
+	const batch = 32
+	var x Txn
+	key, field, n := []byte("h"), make([]byte, 8), uint64(0)
+	step := stepFunc(func(x *Txn) {
+		body, _ := x.Get(0)
+		h, err := x.Collections().Hash(body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.Use(x.Pages())
+		for i := range uint64(batch) {
+			binary.BigEndian.PutUint64(field, n+i)
+			h.Set(field, field)
+		}
+		x.SetAs(record.Hash, 0, h.Body(), 0)
+	})
+	add := func() {
+		x.Reset(s, Write, s.clock.Milli(), step)
+		x.Key(KeyOf(key))
+		if s.Do(&x); x.Err() != nil {
+			t.Fatal(x.Err())
+		}
+		n += batch
+	}
+	for range 300 {
+		add()
+	}
+	if got := testing.AllocsPerRun(200, add); got > batch/4 {
+		t.Errorf("%v allocations for %d members", got, batch)
 	}
 }
