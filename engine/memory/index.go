@@ -3,6 +3,7 @@ package memory
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"unsafe"
 
 	"github.com/rldb/rldb/engine"
@@ -222,6 +223,9 @@ func (s *shard) buildNode(cells []cell, bits uint) (link, error) {
 	r, err := s.heap.newNode()
 	if err != nil {
 		return link{}, err
+	}
+	for some := range slices.Chunk(cells, fetchKeys) {
+		s.fetchEntries(some)
 	}
 	l := link{ref: r, class: nodeClass}
 	for children := s.heap.node(r); len(cells) > 0; {

@@ -82,6 +82,17 @@ func (e *Engine) fetch(keys []engine.Key, mode engine.Mode, held uint64, n int) 
 	}
 }
 
+// fetchEntries loads the names of the entries of up to fetchKeys cells, which may be empty.
+func (s *shard) fetchEntries(cells []cell) {
+	var all [fetchKeys]prefetch.Lines
+	for i, c := range cells {
+		if c != 0 {
+			all[i] = prefetch.Lines{First: s.heap.pointer(c.ref()), Bytes: cacheLine}
+		}
+	}
+	prefetch.Load(all[:len(cells)])
+}
+
 // linesOf returns the first cells that a look-up of k reads. If entry is true, it reads them, and returns
 // the first entry whose cell matches the hash, or only its start if it has more than n lines.
 func (s *shard) linesOf(k *engine.Key, entry bool, n int) prefetch.Lines {

@@ -23,7 +23,11 @@ func (s *shard) scanTable(t table, bits uint, from uint64, sc *engine.Scan) bool
 		return true
 	}
 	least := tail(from, bits)
-	for _, c := range t[t.home(least):] {
+	cells := t[t.home(least):]
+	for i, c := range cells {
+		if i%fetchKeys == 1 { // many scans want only one entry
+			s.fetchEntries(cells[i:min(i+fetchKeys, len(cells))])
+		}
 		if c == 0 || c.hash() < least {
 			continue
 		}
