@@ -156,7 +156,7 @@ func (w *work) read(request []byte) (err error) {
 	if err = w.prepare(); err != nil {
 		return err
 	}
-	for i := range w.write.Records {
+	for i := range slices.Backward(w.write.Records) { // the last is usually the latest, and earlier ones are cheap
 		w.s.o.Observe(w.write.Records[i].Versioned.Vector.Max())
 	}
 	return nil
