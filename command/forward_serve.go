@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -132,6 +133,9 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	}
 	if cl.account.Store(account); s.Settings().Events != "" {
 		c.events = &x.exec.events
+	}
+	if x.kind != forBundle { // a bundle has a list of its own
+		l.words = slices.Clone(l.words)
 	}
 	switch x.kind {
 	case forExec:

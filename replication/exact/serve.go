@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/rldb/rldb/engine"
@@ -54,15 +55,51 @@ func (b *Batch) refuse(via ring.ID) {
 	}
 }
 
+// sentJob is a job as another node has sent it.
+type sentJob struct {
+	op    op
+	arg   uint64
+	words [][]byte
+}
+
+// sentJobs is the memory in which the jobs of a message are decoded.
+type sentJobs struct {
+	all   []sentJob
+	words [][]byte
+}
+
+var spareJobs = sync.Pool{New: func() any { return new(sentJobs) }}
+
+// keepWords bounds the words that sentJobs keeps memory for.
+const keepWords = 8192
+
+// read reads the jobs of a message. They are valid until release.
+func (m *sentJobs) read(r *slotlog.Reader) []sentJob {
+	for r.More() && len(m.all) < batchJobs {
+		o, arg, from := op(r.Below(int(ops))), r.Number(), len(m.words)
+		m.words = r.MoreWords(m.words)
+		m.all = append(m.all, sentJob{o, arg, slices.Clip(m.words[from:])})
+	}
+	return m.all
+}
+
+func (m *sentJobs) release() {
+	if cap(m.words) <= keepWords {
+		clear(m.all)
+		clear(m.words)
+		m.all, m.words = m.all[:0], m.words[:0]
+		spareJobs.Put(m)
+	}
+}
+
 // serve starts the jobs of a message of kindRun.
 func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
 	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
 	b.inOrder = l.On()
 	slot := uint16(r.Below(engine.Slots))
-	var jobs []result
-	for r.More() && len(jobs) < batchJobs {
-		jobs = append(jobs, result{r.Below(int(ops)), r.Number(), r.Words()}) // not yet a result
-	}
+	m := spareJobs.Get().(*sentJobs)
+	defer m.release()
+	jobs := m.read(r)
 	if err := r.End(); err != nil {
 		answer(nil, err)
 		return
@@ -76,7 +113,7 @@ func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error))
 		if l.closed() || l.now() == 0 { // the time is not known yet
 			b.ended(i, result{}, ErrElsewhere)
 		} else {
-			b.start(i, slot, op(x.code), x.number, x.words)
+			b.start(i, slot, x.op, x.arg, x.words)
 		}
 	}
 	b.jobDone()

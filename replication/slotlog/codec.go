@@ -3,6 +3,7 @@ package slotlog
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // ErrFormat is the error for bytes that are no encoding of what was expected.
@@ -106,10 +107,14 @@ func (r *Reader) fixed32() uint32 {
 }
 
 // Words reads what AppendWords has written.
-func (r *Reader) Words() [][]byte {
-	words := make([][]byte, r.Count())
-	for i := range words {
-		words[i] = r.Bytes()
+func (r *Reader) Words() [][]byte { return r.MoreWords([][]byte{}) }
+
+// MoreWords is Words, but appends them to others.
+func (r *Reader) MoreWords(words [][]byte) [][]byte {
+	n := r.Count()
+	words = slices.Grow(words, n)
+	for range n {
+		words = append(words, r.Bytes())
 	}
 	return words
 }
