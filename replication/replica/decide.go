@@ -227,6 +227,9 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 
 // fail reverts the counters after the engine has rejected the changes.
 func (t *Txn) fail() {
+	if t.journal != nil {
+		t.journal.rejected(&t.eng)
+	}
 	if !t.counted {
 		return
 	}

@@ -66,6 +66,7 @@ type shownTo struct{ of *engine.Txn }
 func (d shownTo) Decide(t *engine.Txn) {
 	d.of.Prepare()
 	copy(d.of.Old, t.Old)
+	d.of.Source, d.of.Locks = t.Source, t.Locks
 	d.of.Step.Decide(d.of)
 }
 

@@ -241,11 +241,25 @@ func (l *Logged) changed(k *engine.Key, old *engine.Entry, c *engine.Change) {
 			l.DueBy(k.Slot, k.Space, at)
 		}
 	}
-	switch n := one(c.Action == engine.Put) - one(old.Found); k.Space {
+	l.count(k.Space, one(c.Action == engine.Put)-one(old.Found))
+}
+
+// count counts entries that a space gains.
+func (l *Logged) count(space uint8, n int64) {
+	switch space {
 	case claimSpace:
 		l.claims.Add(n)
 	case garbageSpace:
 		l.garbage.Add(n)
+	}
+}
+
+// uncount reverts the counts of changed for a transaction that the engine has rejected after its decision.
+func (l *Logged) uncount(e *engine.Txn) {
+	for i := range e.New {
+		if action := e.New[i].Action; action != engine.Keep {
+			l.count(e.Keys[i].Space, one(e.Old[i].Found)-one(action == engine.Put))
+		}
 	}
 }
 

@@ -32,30 +32,41 @@ type Sent struct {
 	Done     Applier
 }
 
-// Apply stores writes of different slots in one transaction. Each is stored whole or not at all, and has a result of its
-// own. A write must not change until its Done is called.
+// Apply stores writes of different slots. Each is stored whole or not at all, and has a result of its own. A write must
+// not change until its Done is called.
 func (l *Logged) Apply(writes ...*Sent) {
+	for len(writes) > 0 {
+		a := l.newApplier()
+		for len(writes) > 0 && a.add(writes[0]) {
+			writes = writes[1:]
+		}
+		switch {
+		case len(a.eng.Keys) == 0:
+			a.end()
+		case a.sent < engine.Large && l.store.eng.Try(&a.eng):
+			a.Done(&a.eng)
+		default:
+			l.store.eng.Start(&a.eng)
+		}
+	}
+}
+
+func (l *Logged) newApplier() *applier {
 	a, _ := l.appliers.Get().(*applier)
 	if a == nil {
 		a = &applier{l: l}
 		a.eng.Step = a
 	}
 	a.parts, a.changes, a.eng.Keys, a.eng.Mode = a.parts[:0], a.changes[:0], a.eng.Keys[:0], MetaOnly
-	a.tallies, a.rests = a.tallies[:0], a.rests[:0]
-	size := 0
-	for _, w := range writes {
-		a.add(w)
-		size += len(w.Changes)
-	}
-	switch {
-	case len(a.eng.Keys) == 0:
-		a.end()
-	case size < engine.Large && l.store.eng.Try(&a.eng):
-		a.Done(&a.eng)
-	default:
-		l.store.eng.Start(&a.eng)
-	}
+	a.tallies, a.rests, a.sent, a.size = a.tallies[:0], a.rests[:0], 0, 0
+	return a
 }
+
+// Bounds of a transaction of Apply, unless it has only one write.
+const (
+	applyKeys  = 64
+	applyBytes = 128 << 10 // of the new values
+)
 
 // keepEdited bounds the memory for edited values that an applier keeps, in bytes.
 const keepEdited = 1 << 20
@@ -66,6 +77,8 @@ type applier struct {
 	eng     engine.Txn
 	parts   []appliedPart
 	changes []slotlog.Change // of all parts
+	sent    int              // their bytes
+	size    int              // the bytes of their new values
 
 	values  []byte  // memory for edited values
 	tallies []tally // of the changes that count, in their order
@@ -83,41 +96,54 @@ type appliedPart struct {
 	result          Applied
 }
 
-// add adds a write to the transaction.
-func (a *applier) add(w *Sent) {
+// add adds a write to the transaction. It returns false if the write needs another one.
+func (a *applier) add(w *Sent) bool {
+	key, change := len(a.eng.Keys), len(a.changes)
+	mode, size, err := a.read(w)
+	// Values that nobody needs must not be read from a disk.
+	fits := key == 0 || len(a.eng.Keys) <= applyKeys && a.size+size <= applyBytes && (mode == a.eng.Mode || !a.l.KeepsStates())
+	if err != nil || !fits {
+		clear(a.eng.Keys[key:])
+		clear(a.changes[change:])
+		if a.eng.Keys, a.changes = a.eng.Keys[:key], a.changes[:change]; !fits {
+			return false
+		}
+	} else if a.sent, a.size = a.sent+len(w.Changes), a.size+size; mode == Write {
+		a.eng.Mode = Write
+	}
 	a.l.used.Add(w.Slot)
 	a.parts = append(a.parts, appliedPart{})
 	p := &a.parts[len(a.parts)-1]
-	p.Sent, p.key, p.change = w, len(a.eng.Keys), len(a.changes)
-	if p.result.Err = a.read(w); p.result.Err != nil {
-		p.malformed, a.eng.Keys, a.changes = true, a.eng.Keys[:p.key], a.changes[:p.change]
-	}
-	p.keys, p.changes = len(a.eng.Keys)-p.key, len(a.changes)-p.change
+	p.Sent, p.key, p.change, p.result.Err, p.malformed = w, key, change, err, err != nil
+	p.keys, p.changes = len(a.eng.Keys)-key, len(a.changes)-change
+	return true
 }
 
-// read decodes the changes of a write, and adds their keys.
-func (a *applier) read(w *Sent) error {
-	r := slotlog.NewReader(w.Changes)
+// read decodes the changes of a write, and adds their keys. It returns the mode that they need, and the bytes of their
+// new values.
+func (a *applier) read(w *Sent) (mode engine.Mode, size int, _ error) {
+	r, mode := slotlog.NewReader(w.Changes), MetaOnly
 	for r.More() {
 		a.changes, a.eng.Keys = append(a.changes, slotlog.Change{}), append(a.eng.Keys, engine.Key{})
 		c, k := &a.changes[len(a.changes)-1], &a.eng.Keys[len(a.eng.Keys)-1]
 		if r.Change(c); !inLogOf(w.Slot, c.Space) {
-			return slotlog.ErrFormat
+			return mode, 0, slotlog.ErrFormat
 		}
 		if c.Edits() || c.Space == claimSpace && isMoving(c.Meta) { // a moving claim is compared with the plain record
-			a.eng.Mode = Write
+			mode = Write
 		}
 		k.Slot, k.Space, k.Hash, k.Name = w.Slot, c.Space, engine.Hash(c.Name), c.Name
+		size += c.Size()
 	}
 	if !a.l.KeepsStates() {
-		return r.End()
+		return mode, size, r.End()
 	}
 	a.eng.Keys = append(a.eng.Keys, versionKey(w.Slot))
 	// A promise that follows from the version needs no entry.
 	if w.From.Incomplete != w.To.Incomplete || w.To.Promised != w.To.Version.Term || w.To.Promised == 0 {
 		a.eng.Keys = append(a.eng.Keys, promiseKey(w.Slot))
 	}
-	return r.End()
+	return mode, size, r.End()
 }
 
 // inLogOf reports whether a space is one of Spaces(slot).
@@ -262,6 +288,9 @@ func (a *applier) Done(e *engine.Txn) {
 // not fail the writes of other slots.
 func (a *applier) failed(e *engine.Txn) {
 	tallies := a.tallies
+	if len(tallies) > 0 {
+		a.l.uncount(e)
+	}
 	for p := range a.stored {
 		for i := p.key; i < p.key+p.changes && len(tallies) > 0; i, tallies = i+1, tallies[1:] {
 			a.l.store.uncount(&e.Keys[i], &tallies[0])

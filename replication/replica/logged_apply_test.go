@@ -42,6 +42,7 @@ func TestWritesOfOneTransaction(t *testing.T) {
 		{"good", 2, put("b", nil), nil},
 		{"edit of another value", 2, put("b", page), ErrDiffers},
 		{"malformed", 2, put("b", nil)[:9], slotlog.ErrFormat},
+		{"too large for others", 2, slotlog.AppendChange(nil, loggedSpace, []byte("b"), new([16]byte), nil, nil, make([]byte, applyBytes)), nil},
 		{"damaged entry", 3, put("b", nil), engine.ErrCorrupt},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -50,12 +51,15 @@ func TestWritesOfOneTransaction(t *testing.T) {
 			defer s.Close()
 			l, to := s.OpenLogged(time.Minute), slotlog.State{Version: slotlog.Version{Term: 5, N: 1}, Promised: 5}
 			var got [3]results
+			first := slotlog.AppendChange(put("a", nil), garbageSpace, []byte("g"), new([16]byte), nil, nil, nil)
 			writes := []*Sent{
-				{Slot: 1, Changes: put("a", nil), To: to, Done: &got[0]},
+				{Slot: 1, Changes: first, To: to, Done: &got[0]},
 				{Slot: tt.slot, Changes: append(put("a", nil), tt.changes...), To: to, Done: &got[1]},
 				{Slot: 17, Changes: put("a", nil), To: to, Done: &got[2]},
 			}
-			l.Apply(writes...)
+			if l.Apply(writes...); l.garbage.Load() != 1 {
+				t.Errorf("%d removed collections are counted, want 1", l.garbage.Load())
+			}
 			for i, w := range writes {
 				want, entries := error(nil), int64(1)
 				if i == 1 {
@@ -72,5 +76,24 @@ func TestWritesOfOneTransaction(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestCountsOfARejectedWrite checks the leader's count of claims. That of removed collections, which is kept in the same
+// way, would stop eviction for good if it were too high.
+func TestCountsOfARejectedWrite(t *testing.T) {
+	b := newRig(t, true)
+	defer b.end()
+	l, k := b.OpenLogged(time.Minute), engine.Key{Space: claimSpace, Hash: engine.Hash([]byte("k")), Name: []byte("k")}
+	claim := slotlog.AppendChange(nil, k.Space, k.Name, new([16]byte), nil, nil, new(slotlog.Claim).Append(nil))
+	l.Apply(&Sent{Changes: claim, Done: new(results)})
+	b.eng.fault = engine.ErrFull
+	l.Remove([]engine.Key{k}, new(Journal), func(_ engine.Position, err error) {
+		if !errors.Is(err, engine.ErrFull) {
+			t.Errorf("the removal has ended with %v", err)
+		}
+	})
+	if l.Claims() != 1 {
+		t.Errorf("%d claims are counted, want 1", l.Claims())
 	}
 }

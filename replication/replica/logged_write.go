@@ -267,6 +267,14 @@ func (j *Journal) record(e *engine.Txn) bool {
 	return true
 }
 
+// rejected must be called if the engine has failed the transaction.
+func (j *Journal) rejected(e *engine.Txn) {
+	if j.Wrote {
+		j.Wrote = false
+		j.l.uncount(e)
+	}
+}
+
 // Lead stores a new leader's promise to itself and its first write, which adds the previous term to the history.
 func (l *Logged) Lead(slot uint16, previous slotlog.Version, j *Journal, done func(slotlog.History, engine.Position, error)) {
 	var history slotlog.History
@@ -374,7 +382,9 @@ func (s *settler) Done(t *Txn) {
 // Remove runs the write that removes entries that are due and are no keys: claims, and pages of removed collections.
 func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position, error)) {
 	j.l = l
+	var decided *engine.Txn
 	l.run(MetaOnly, slices.Clone(keys), func(e *engine.Txn) {
+		decided = e
 		now := l.store.clock.Milli()
 		j.Wrote, j.Changes = false, j.Changes[:0]
 		for i := range keys {
@@ -389,5 +399,10 @@ func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position
 			}
 		}
 		j.record(e)
-	}, done)
+	}, func(pos engine.Position, err error) {
+		if err != nil {
+			j.rejected(decided)
+		}
+		done(pos, err)
+	})
 }
