@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"bytes"
 	"slices"
 	"unsafe"
 
@@ -30,7 +31,9 @@ const (
 // change before they are looked up.
 func (e *Engine) Prefetch(keys []engine.Key, mode engine.Mode) {
 	if !e.closed.Load() && e.UsedBytes() > cachedBytes {
-		e.fetch(keys, mode, 0, fetchLines)
+		for some := range slices.Chunk(keys, fetchKeys) {
+			e.fetch(some, mode, 0, fetchLines, new(guesses))
+		}
 	}
 }
 
@@ -39,45 +42,68 @@ func (e *Engine) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bo
 	if !e.take(t, shardsOf(keys)) {
 		return false
 	}
-	e.fetch(keys, t.Mode, t.Locks.Held, wholeLines)
+	var likely guesses
 	for i := range keys {
-		if !e.shards[shardOf(keys[i].Slot)].entry(t, &keys[i], nil, &to[i]) {
+		if i%fetchKeys == 0 {
+			e.fetch(keys[i:min(i+fetchKeys, len(keys))], t.Mode, t.Locks.Held, wholeLines, &likely)
+		}
+		s, k := &e.shards[shardOf(keys[i].Slot)], &keys[i]
+		if !s.entry(t, k, s.refOf(k, likely[i%fetchKeys]), nil, &to[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-// fetch loads the cells of keys, and their entries as linesOf says. The caller has locked the shards in held.
+// guesses has for each of some keys the first entry that has its hash, or 0.
+type guesses [fetchKeys]ref
+
+// refOf returns the entry of a key, or 0. guess is 0, or the result of a fetch since which the shard was locked.
+func (s *shard) refOf(k *engine.Key, guess ref) ref {
+	if guess != 0 && bytes.Equal(s.heap.entry(guess).name(), k.Name) {
+		return guess
+	}
+	return s.find(k).ref
+}
+
+// fetch loads the cells of up to fetchKeys keys, and their entries, and sets likely to these. Of an entry with more than n
+// lines it loads only the start. The caller has locked the shards in held.
 //
 // The other locks are held only to compute the addresses. The memory there may change before it is fetched,
 // which does no harm because nothing is read. Taking a lock makes the processor wait, so all loads start
 // after the last one.
-func (e *Engine) fetch(keys []engine.Key, mode engine.Mode, held uint64, n int) {
+func (e *Engine) fetch(keys []engine.Key, mode engine.Mode, held uint64, n int, likely *guesses) {
 	var all [fetchKeys]prefetch.Lines
-	for some := range slices.Chunk(keys, fetchKeys) {
-		for i := range some {
-			k := &some[i]
-			all[i] = prefetch.Of(e.shards[shardOf(k.Slot)].rootIfAny(placeOf(k.Slot, k.Space)))
+	for i := range keys {
+		k := &keys[i]
+		all[i] = prefetch.Of(e.shards[shardOf(k.Slot)].rootIfAny(placeOf(k.Slot, k.Space)))
+	}
+	prefetch.Load(all[:len(keys)])
+	var tables [fetchKeys]table
+	var hashes [fetchKeys]uint32
+	for _, entries := range [...]bool{false, true} {
+		for i := range keys {
+			k := &keys[i]
+			s, lock := &e.shards[shardOf(k.Slot)], held&(1<<shardOf(k.Slot)) == 0
+			if lock { // no defer, because it would cost as much as the rest
+				s.mu.Lock()
+			}
+			if lock || !entries {
+				at := s.leaf(placeOf(k.Slot, k.Space), k.Hash)
+				tables[i], hashes[i] = s.heap.table(at.link), tail(k.Hash, at.bits)
+				all[i] = tables[i].firstCells(hashes[i], int(at.link.n))
+			}
+			if entries {
+				likely[i], all[i] = s.firstEntry(tables[i], hashes[i], n)
+			}
+			if lock {
+				s.mu.Unlock()
+			}
 		}
-		prefetch.Load(all[:len(some)])
-		for _, entries := range [...]bool{false, true} {
-			for i := range some {
-				k := &some[i]
-				s, lock := &e.shards[shardOf(k.Slot)], held&(1<<shardOf(k.Slot)) == 0
-				if lock { // no defer, because it would cost as much as the rest
-					s.mu.Lock()
-				}
-				all[i] = s.linesOf(k, entries, n)
-				if lock {
-					s.mu.Unlock()
-				}
-			}
-			if entries && mode != engine.Read {
-				prefetch.ForWriting(all[:len(some)])
-			} else {
-				prefetch.Load(all[:len(some)])
-			}
+		if entries && mode != engine.Read {
+			prefetch.ForWriting(all[:len(keys)])
+		} else {
+			prefetch.Load(all[:len(keys)])
 		}
 	}
 }
@@ -93,30 +119,29 @@ func (s *shard) fetchEntries(cells []cell) {
 	prefetch.Load(all[:len(cells)])
 }
 
-// linesOf returns the first cells that a look-up of k reads. If entry is true, it reads them, and returns
-// the first entry whose cell matches the hash, or only its start if it has more than n lines.
-func (s *shard) linesOf(k *engine.Key, entry bool, n int) prefetch.Lines {
-	at := s.leaf(placeOf(k.Slot, k.Space), k.Hash)
-	t, hash := s.heap.table(at.link), tail(k.Hash, at.bits)
+// firstCells returns the first cells that a look-up reads in a table with n cells in use.
+func (t table) firstCells(hash uint32, n int) prefetch.Lines {
 	if t == nil {
 		return prefetch.Lines{}
 	}
-	if !entry {
-		// A cell is often a few places from its home. In a small table, which has few homes, it is further.
-		cells := spill / 2
-		if len(t) <= 8*spill {
-			cells = min(int(at.link.n), spill)
-		}
-		return prefetch.Lines{First: unsafe.Pointer(&t[t.home(hash)]), Bytes: cells * cellBytes}
+	// A cell is often a few places from its home. In a small table, which has few homes, it is further.
+	cells := spill / 2
+	if len(t) <= 8*spill {
+		cells = min(n, spill)
 	}
+	return prefetch.Lines{First: unsafe.Pointer(&t[t.home(hash)]), Bytes: cells * cellBytes}
+}
+
+// firstEntry returns the first entry whose cell matches a hash, and its lines, or only its start if it has more than n.
+func (s *shard) firstEntry(t table, hash uint32, n int) (ref, prefetch.Lines) {
 	lo, hi := t.run(hash)
 	if lo == hi {
-		return prefetch.Lines{}
+		return 0, prefetch.Lines{}
 	}
 	r := t[lo].ref()
 	b := s.heap.area(r)
 	if int(b.size) > n*cacheLine {
-		return prefetch.Lines{First: b.object(r.index()), Bytes: fetchLines * cacheLine}
+		return r, prefetch.Lines{First: b.object(r.index()), Bytes: fetchLines * cacheLine}
 	}
-	return prefetch.Lines{First: b.object(r.index()), Bytes: int(b.size)}
+	return r, prefetch.Lines{First: b.object(r.index()), Bytes: int(b.size)}
 }

@@ -95,13 +95,14 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 	if t.Mode == engine.Write {
 		lines = wholeLines
 	}
+	var likely guesses
 	for i := range t.Keys {
 		if cold && i%fetchKeys == 0 {
-			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Mode, t.Locks.Held, lines)
+			e.fetch(t.Keys[i:min(i+fetchKeys, len(t.Keys))], t.Mode, t.Locks.Held, lines, &likely)
 		}
 		k := &t.Keys[i]
 		s := &e.shards[shardOf(k.Slot)]
-		at := s.find(k)
+		at := location{ref: s.refOf(k, likely[i%fetchKeys])}
 		size += s.size(at)
 		if t.Locks.Blocked = size > engine.Large && !t.Locks.Wait || s.isMarked(k); t.Locks.Blocked {
 			return false
@@ -131,7 +132,8 @@ func (e *Engine) Entry(t *engine.Txn, k engine.Key, change bool) (found engine.E
 		touch = t.Touch
 	}
 	n := shardOf(k.Slot)
-	ok = e.take(t, 1<<n) && e.shards[n].entry(t, &k, touch, &found)
+	s := &e.shards[n]
+	ok = e.take(t, 1<<n) && s.entry(t, &k, s.find(&k).ref, touch, &found)
 	return found, ok
 }
 
@@ -154,9 +156,9 @@ func (e *Engine) take(t *engine.Txn, set uint64) bool {
 	return true
 }
 
-// entry reads the entry of k for a transaction. It returns false if the transaction has to be started.
-func (s *shard) entry(t *engine.Txn, k *engine.Key, touch engine.Toucher, to *engine.Entry) bool {
-	at := s.find(k)
+// entry reads entry r of k for a transaction. It returns false if the transaction has to be started.
+func (s *shard) entry(t *engine.Txn, k *engine.Key, r ref, touch engine.Toucher, to *engine.Entry) bool {
+	at := location{ref: r}
 	if s.size(at) > engine.Large && !t.Locks.Wait || s.isMarked(k) {
 		t.Locks.Blocked = true
 		return false
