@@ -1,7 +1,6 @@
 package slotlog
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math/bits"
 
@@ -11,9 +10,10 @@ import (
 // Change is the change of one entry of a slot. Followers store changes and run no commands, so commands may depend on
 // chance and time.
 //
-// Its encoding is a kind (0 removal, 1 new value, 2 edit), the space and the name. Unless it is a removal, the meta
-// follows, and the value or the edit. An edit is a checksum of the new value, its head, the start of its body, the
-// number of bytes that stay as they are, new bytes, and the number of bytes that are kept of the old value's end.
+// Its encoding is a kind (0 removal, 1 new value, 2 edit; 4 more if it has a meta), the space and the name. Unless it is a
+// removal, the meta follows if it is not zero, and the value or the edit. An edit is a checksum of the new value, its
+// head, the start of its body, the number of bytes that stay as they are, new bytes, and the number of bytes that are
+// kept of the old value's end.
 type Change struct {
 	Space   uint8
 	Name    []byte
@@ -31,12 +31,14 @@ const (
 	newValue
 	edit
 	changeKinds
+
+	withMeta = 4
 )
 
 const (
 	// leastEdited is the length from which values are sent as edits.
 	leastEdited = 128
-	// header is the number of bytes at the start of a body that are always sent, because counts are there.
+	// header is the number of bytes at the start of a body that may change apart from the rest, because counts are there.
 	header = 40
 	// maxValue bounds the numbers of an edit.
 	maxValue = 1 << 31
@@ -50,19 +52,27 @@ func AppendRemoval(b []byte, space uint8, name []byte) []byte {
 // AppendChange appends the change that stores head and body under a name. If the follower has the old value, and it is
 // not nil, only the difference is appended.
 func AppendChange(b []byte, space uint8, name []byte, meta *[16]byte, old, head, body []byte) []byte {
-	from := len(head) + header
-	if len(body) < leastEdited || len(old) < from {
-		b = append(AppendBytes(append(b, newValue, space), name), meta[:]...)
+	if len(body) < leastEdited || len(old) < len(head)+header {
+		b = appendEntry(b, newValue, space, name, meta)
 		return append(append(binary.AppendUvarint(b, uint64(len(head)+len(body))), head...), body...)
 	}
-	was, is := old[from:], body[header:]
+	old = old[len(head):]
+	start := header - commonEnd(old[:header], body[:header])
+	was, is := old[start:], body[start:]
 	n := commonStart(was, is)
 	trailing := commonEnd(was[n:], is[n:])
-	b = append(AppendBytes(append(b, edit, space), name), meta[:]...)
-	b = binary.LittleEndian.AppendUint32(b, editSum(head, body))
-	b = AppendBytes(AppendBytes(b, head), body[:header])
+	b = binary.LittleEndian.AppendUint32(appendEntry(b, edit, space, name, meta), editSum(head, body))
+	b = AppendBytes(AppendBytes(b, head), body[:start])
 	b = binary.AppendUvarint(b, uint64(n))
 	return binary.AppendUvarint(AppendBytes(b, is[n:len(is)-trailing]), uint64(trailing))
+}
+
+// appendEntry appends a change up to its value.
+func appendEntry(b []byte, kind, space uint8, name []byte, meta *[16]byte) []byte {
+	if *meta == [16]byte{} { // as that of a page is
+		return AppendBytes(append(b, kind, space), name)
+	}
+	return append(AppendBytes(append(b, kind|withMeta, space), name), meta[:]...)
 }
 
 // editSum returns the checksum of a value with a head and a body.
@@ -81,14 +91,21 @@ const (
 	// sumStep bounds the bytes that are summed at once, because the scheduler cannot interrupt that.
 	sumStep = 1 << 20
 	// step is the number of bytes that are compared at once, before words are.
-	step = 256
+	step = 32
 )
+
+// sameStep reports whether a and b are equal. It needs no call and one branch, unlike ==.
+func sameStep(a, b *[step]byte) bool {
+	le := binary.LittleEndian
+	return (le.Uint64(a[:])^le.Uint64(b[:]))|(le.Uint64(a[8:])^le.Uint64(b[8:]))|
+		(le.Uint64(a[16:])^le.Uint64(b[16:]))|(le.Uint64(a[24:])^le.Uint64(b[24:])) == 0
+}
 
 // commonStart returns the number of equal bytes at the start of a and b.
 func commonStart(a, b []byte) (n int) {
 	most := min(len(a), len(b))
 	a, b = a[:most], b[:most]
-	for n+step <= most && bytes.Equal(a[n:n+step], b[n:n+step]) {
+	for n+step <= most && sameStep((*[step]byte)(a[n:]), (*[step]byte)(b[n:])) {
 		n += step
 	}
 	for ; n+8 <= most; n += 8 {
@@ -107,7 +124,7 @@ func commonEnd(a, b []byte) int {
 	most := min(len(a), len(b))
 	a, b = a[len(a)-most:], b[len(b)-most:]
 	n := most // the bytes from here on are equal
-	for n >= step && bytes.Equal(a[n-step:n], b[n-step:n]) {
+	for n >= step && sameStep((*[step]byte)(a[n-step:]), (*[step]byte)(b[n-step:])) {
 		n -= step
 	}
 	for ; n >= 8; n -= 8 {
@@ -123,13 +140,19 @@ func commonEnd(a, b []byte) int {
 
 // Change reads a change.
 func (r *Reader) Change(c *Change) {
-	kind := r.Below(changeKinds)
+	kind := r.Below(withMeta + changeKinds)
+	hasMeta := kind&withMeta != 0
+	if kind &^= withMeta; kind == changeKinds || kind == removal && hasMeta {
+		r.fail()
+	}
 	*c = Change{} // then set each field, because a literal would be built elsewhere and copied
 	c.Space, c.Name, c.Removes, c.edits = uint8(r.Below(128)), r.Bytes(), kind == removal, kind == edit
 	if c.Removes {
 		return
 	}
-	copy(c.Meta[:], r.take(len(c.Meta)))
+	if hasMeta {
+		copy(c.Meta[:], r.take(len(c.Meta)))
+	}
 	if !c.edits {
 		c.start = r.Bytes()
 		return
