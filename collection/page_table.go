@@ -10,6 +10,7 @@ type pageTable struct {
 	ids    []uint64 // of pages
 	slots  []uint32 // a hash table, at most half full: 0, or 1 + an index in pages
 	sorted []uint64 // memory for changed
+	spare  []uint64 // and for sortIDs
 }
 
 // slot returns the slot of a number, or the empty one where it belongs.
@@ -58,11 +59,38 @@ func (t *pageTable) changed(all []*page) []*page {
 			t.sorted = append(t.sorted, t.ids[i])
 		}
 	}
-	slices.Sort(t.sorted)
+	t.sortIDs()
 	for _, id := range t.sorted {
 		all = append(all, t.find(id))
 	}
 	return all
+}
+
+// fewIDs is the number of page numbers below which comparing them is faster than sortIDs.
+const fewIDs = 24
+
+// sortIDs sorts t.sorted. Page numbers are small, so a radix sort takes few passes: one for each byte.
+func (t *pageTable) sortIDs() {
+	if len(t.sorted) < fewIDs {
+		slices.Sort(t.sorted)
+		return
+	}
+	t.spare = slices.Grow(t.spare[:0], len(t.sorted))[:len(t.sorted)]
+	for shift, most := 0, slices.Max(t.sorted); most>>shift > 0; shift += 8 {
+		var starts [256]uint32
+		for _, id := range t.sorted {
+			starts[byte(id>>shift)]++
+		}
+		at := uint32(0)
+		for i, n := range &starts {
+			starts[i], at = at, at+n
+		}
+		for _, id := range t.sorted {
+			t.spare[starts[byte(id>>shift)]] = id
+			starts[byte(id>>shift)]++
+		}
+		t.sorted, t.spare = t.spare, t.sorted
+	}
 }
 
 func (t *pageTable) reset() {

@@ -1,0 +1,27 @@
+package collection
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestChangedPagesAreInOrder(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var table pageTable
+		var want, got []uint64
+		n := rapid.IntRange(0, 4*fewIDs).Draw(t, "pages")
+		for i, id := range rapid.SliceOfNDistinct(rapid.Uint64Min(1), n, n, rapid.ID).Draw(t, "numbers") {
+			if table.set(&page{id: id, dirty: i%5 > 0}); i%5 > 0 {
+				want = append(want, id)
+			}
+		}
+		for _, p := range table.changed(nil) {
+			got = append(got, p.id)
+		}
+		if slices.Sort(want); !slices.Equal(got, want) {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+	})
+}
