@@ -99,12 +99,10 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reaso
 	if err != nil {
 		return err
 	}
-	var group []engine.Key
-	var standings []replica.Standing
-	size := 0
+	group, standings, size := make([]engine.Key, 0, len(keys)), all[:0], 0
 	for i := range all {
 		if i < needed || !all[i].Settled {
-			group, standings = append(group, keys[i]), append(standings, all[i])
+			group, standings = append(group, keys[i]), append(standings, all[i]) // this overwrites only earlier ones
 			for _, v := range all[i].Plain.Values {
 				size += len(v.Value)
 			}
@@ -113,7 +111,7 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reaso
 			if err := l.moveGroup(t, group, standings, why); err != nil {
 				return err
 			}
-			group, standings, size = nil, nil, 0
+			group, standings, size = group[len(group):], standings[len(standings):], 0
 		}
 	}
 	return nil

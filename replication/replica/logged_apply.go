@@ -58,7 +58,7 @@ func (l *Logged) newApplier() *applier {
 		a.eng.Step = a
 	}
 	a.parts, a.changes, a.eng.Keys, a.eng.Mode = a.parts[:0], a.changes[:0], a.eng.Keys[:0], MetaOnly
-	a.tallies, a.rests, a.sent, a.size = a.tallies[:0], a.rests[:0], 0, 0
+	a.tallies, a.rests, a.sent, a.size, a.now = a.tallies[:0], a.rests[:0], 0, 0, 0
 	return a
 }
 
@@ -83,6 +83,7 @@ type applier struct {
 	values  []byte  // memory for edited values
 	tallies []tally // of the changes that count, in their order
 	rests   []rest
+	now     int64 // 0 until it is needed
 }
 
 // appliedPart is the part of one write in a transaction. Its keys are those of its changes, and perhaps the version and the
@@ -263,7 +264,10 @@ func (a *applier) count(k *engine.Key, old *engine.Entry, c *engine.Change) {
 	}
 	if old.Found != (c.Action == engine.Put) {
 		s.versionOfMissing(k).Add(1)
-		c.Use = s.policy.Load().Fresh(s.clock.Milli())
+		if a.now == 0 {
+			a.now = s.clock.Milli()
+		}
+		c.Use = s.policy.Load().Fresh(a.now)
 	}
 	s.entryChanged(k, t.before, t.after)
 }
