@@ -35,7 +35,7 @@ func exact(b *bench) []stage {
 	}
 	queue := b.beside("one queue", 1)
 	queue.subjects, queue.prepare = b.rldbClusters(3), func(context.Context, *trial) error { return nil }
-	queue.measures = []measurement{oneQueue(1), oneQueue(16)}
+	queue.measures, queue.extra = []measurement{oneQueue(1), oneQueue(16)}, 3
 	return []stage{st, queue}
 }
 

@@ -19,6 +19,7 @@ type stage struct {
 	apart    bool        // like alone, but each subject is started once, and has all its rounds then
 	frozen   bool        // the subjects that wait for their turns are stopped, so that they take no processor time
 	once     bool        // a measurement changes the data, so a disturbed one is not repeated
+	extra    int         // further rounds for each that is asked for, because they are short and vary much
 	summary  bool        // notes compare the processor time of all rows
 	prepare  measurement // after each start
 	measures []measurement
@@ -72,7 +73,7 @@ func (st *stage) fit(free int64, rounds int) (int, string) {
 // run runs a stage and returns its rows.
 func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 	r := &results{}
-	if st.apart {
+	if rounds += rounds * st.extra; st.apart {
 		for _, s := range st.subjects {
 			if err := st.turns(ctx, b, r, []subject{s}, 1, rounds); err != nil {
 				return r.rows, err
