@@ -20,12 +20,21 @@ const (
 	batchFrom = 2
 	// mostCalls is the number of sockets of a batch. Further ones of the round have calls of their own.
 	mostCalls = 2 * maxEvents
-	// batchInput is the memory for the requests of a round. Each connection gets twice what it has sent last
-	// time, between leastInput and mostInput. One that needs more is read by itself.
+	// batchInput is the memory for the requests of a round. Each connection gets twice its recent
+	// reads, between leastInput and mostInput. One that needs more is read by itself.
 	batchInput = mostCalls * leastInput
 	leastInput = 2 << 10
 	mostInput  = 32 << 10
 )
+
+// reads is the size of a connection's recent reads. It falls slowly, because a short read is often the rest of a
+// pipeline that did not fit. The next one would then be cut, too.
+type reads int
+
+func (r *reads) note(n int) { *r = max(reads(n), *r-*r/4) }
+
+// room returns the bytes for the next read.
+func (r reads) room(least int) int { return max(2*int(r), least) }
 
 // arrival is what a batch has read for a connection.
 type arrival struct {
@@ -52,7 +61,7 @@ func (b *batch) receive(guests []*Carried, conns []*fdConn) {
 	}
 	room := b.input
 	add := func(s *socket, least int) {
-		n := max(2*s.lastRead, least)
+		n := s.reads.room(least)
 		if s.ready == syscall.EPOLLIN && n <= min(mostInput, len(room)) && len(b.reading) < mostCalls {
 			s.arrival.bytes, room = room[:n:n], room[n:]
 			b.queue.Receive(s.fd, s.arrival.bytes)

@@ -46,8 +46,8 @@ type socket struct {
 	ready  uint32 // the events of this round
 	pace   interval
 
-	lastRead int // number of bytes
-	arrival  arrival
+	reads   reads
+	arrival arrival
 }
 
 // fdConn is the transport of a session on a loop.
@@ -257,7 +257,7 @@ func (c *fdConn) received(ev uint32, own int, fresh []byte, errno syscall.Errno)
 	}
 	s.srv.netIn.add(n)
 	s.arrived()
-	c.lastRead = n
+	c.reads.note(n)
 	s.in = s.in[:len(s.in)+own]
 	s.run(fresh)
 }

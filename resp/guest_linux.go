@@ -114,7 +114,7 @@ func (c *Carried) event() {
 	if c.arrival = (arrival{}); err != nil {
 		c.leave(err)
 	}
-	c.lastRead = c.readBytes
+	c.reads = reads(c.readBytes)
 }
 
 // flush calls the guest's Flush if Soon was called in this round. It does nothing if the loop does
