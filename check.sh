@@ -52,9 +52,9 @@ install_missing() {
 }
 
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
-simulated='./replication/coordinator ./replication/repair ./replication/replica'
+simulated='./engine/memory ./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-sequential='./collection ./membership/change ./replication/quorum ./sim'
+sequential='./collection ./lua ./membership/change ./replication/quorum ./sim'
 
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
@@ -71,12 +71,12 @@ background_checks() {
   done
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
-  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./membership/change ./replication/quorum ./ring
+  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./lua ./membership/change ./replication/quorum ./ring
   step "simulated clusters"
   go test -vet=off -short ./sim
   step "simulations and pure packages, with the race detector"
   # shellcheck disable=SC2086
-  CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m $simulated
+  CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip "$unraced" $simulated
   step "commands with a slow engine"
   RLDB_TEST_ENGINE=slow go test -vet=off -timeout 30m ./command
   step "commands with a coordinator"
@@ -86,6 +86,9 @@ background_checks() {
 command -v go >/dev/null || { echo "rldb is built with Go 1.26 or later: https://go.dev/dl" >&2; exit 1; }
 short=-short # fewer seeds of what the race detector makes slow
 [ "${1:-}" = "--soak" ] && export RLDB_SOAK=1 short=
+# These tests run only in the background, without the race detector. Two measure memory and disk space, and the others
+# are slow with it.
+unraced="^(TestIndexBytes|TestDiskUse${short:+|TestScriptCache|TestCopyOfLargeCollection|TestRestoreChecksPages})\$"
 install_missing
 # Much of the time is spent on compiling and linking. So everything without the race detector is compiled with the same
 # settings, those of the binary that is shipped; nothing is linked with information for debuggers; and vet runs once.
@@ -107,9 +110,8 @@ set +m
 step "tests, with the race detector"
 # shellcheck disable=SC2086
 packages=$(go list ./... | grep -vxF "$(go list ./integration $simulated ${short:+$sequential})")
-# Two tests measure memory and disk space, for which they run without the race detector below.
 # shellcheck disable=SC2086
-CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip '^(TestIndexBytes|TestDiskUse)$' $packages
+CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip "$unraced" $packages
 
 step "integration tests" # a test that fails runs a second time by itself: see integration/run
 go run ./integration/run

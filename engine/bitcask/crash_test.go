@@ -193,7 +193,7 @@ func TestCrash(t *testing.T) {
 				rng := sampler(t)
 				stride := 1
 				if testing.Short() && !soak() { // each call takes ten times as long with the race detector
-					stride = 4
+					stride = 8
 				}
 				for n := 1; crashAt(t, policy, power, n); n += stride {
 					if n >= everyCall && soak() {
