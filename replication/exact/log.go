@@ -149,8 +149,7 @@ func New(o Options) *Log {
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.batchID.Store(o.Random() >> 8)
-	l.load()
-	l.setLost(o.Lost)
+	l.setLost(l.load() || o.Lost)
 	return l
 }
 

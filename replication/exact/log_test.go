@@ -81,6 +81,49 @@ func TestLogsAreOffUntilTheyAreNeeded(t *testing.T) {
 	})
 }
 
+// TestDirectoriesThatMayHaveLost checks which nodes do not count at their start, although their directories say that
+// they are complete. Nobody checks whether an empty directory is an old copy.
+func TestDirectoriesThatMayHaveLost(t *testing.T) {
+	file := kept((&saved{level: on, used: true, member: "a/b"}).encode())
+	for _, tt := range []struct {
+		name            string
+		file            kept
+		upgraded, empty bool
+		want            bool
+	}{
+		{"a member with entries", file, false, false, false},
+		{"a newcomer", nil, false, true, false},
+		{"a member without entries", file, false, true, true},
+		{"an older version's member without entries", nil, true, true, true},
+		{"a damaged file", kept("damaged"), false, false, true},
+	} {
+		log, tasks := slog.New(slog.DiscardHandler), task.NewReal()
+		store := replica.Open(replica.Options{Engine: memory.New(), Actor: 1, Replicated: true, Manual: true, Log: log,
+			Clock: record.NewClock(func() int64 { return 1e12 })})
+		if !tt.empty {
+			var r replica.Records
+			r.Reset(store, replica.Write, putOne{})
+			r.Key(replica.KeyOf([]byte("k")))
+			store.DoRecords(&r)
+		}
+		l := New(Options{Store: store, Keeper: &tt.file, Upgraded: tt.upgraded, Tasks: tasks, Random: func() uint64 { return 7 }, Log: log})
+		if got := l.lost.Has(0); got != tt.want {
+			t.Errorf("%s: lost is %v, want %v", tt.name, got, tt.want)
+		}
+		l.Close()
+		tasks.Close()
+		store.Close()
+	}
+}
+
+// putOne is a step that stores a tombstone.
+type putOne struct{}
+
+func (putOne) Decide(r *replica.Records) {
+	r.Put(0, &record.Versioned{Vector: record.Vector{{Actor: 5, HLC: 1}}})
+}
+func (putOne) Done(*replica.Records) {}
+
 // TestOutcomeFromADeposedLeader deposes a leader while a former one's question waits for its quorum. The question ends
 // with the write that follows it, and must have its true answer: otherwise lost writes would be acknowledged.
 func TestOutcomeFromADeposedLeader(t *testing.T) {

@@ -63,9 +63,9 @@ func Used(kept []byte) (bool, error) {
 	return s.used, err
 }
 
-// load reads the Keeper.
-func (l *Log) load() {
-	s := saved{level: willing}
+// load reads the Keeper. It reports whether the directory may have lost something, whatever Options.Lost says.
+func (l *Log) load() (lost bool) {
+	s, member := saved{level: willing}, l.o.Upgraded
 	if l.o.Upgraded {
 		s.level = held
 	}
@@ -74,15 +74,16 @@ func (l *Log) load() {
 		if err == nil && b != nil {
 			var kept saved
 			if kept, err = decodeSaved(b); err == nil {
-				s = kept
+				s, member = kept, true
 			}
 		}
-		if err != nil {
+		if lost = err != nil; lost {
 			l.o.Log.Error("cannot read the state of the logs", "err", err)
-			l.o.Lost = true
 		}
 	}
 	l.saved.Store(&s)
+	// Repair asks whether a directory is an old copy only if it has entries.
+	return lost || member && l.o.Store.Stats().Keys == 0
 }
 
 // On reports whether the logs are in use.
