@@ -69,6 +69,10 @@ const hashBits = 52
 // sets in the same order.
 var newSeed = rand.Uint64() | 1
 
+// SetSeed replaces the random seed of new collections, so that a simulation can be repeated. It must be called before any
+// collection is used.
+func SetSeed(seed uint64) { newSeed = seed | 1 }
+
 // hash returns the hash that orders the items of a tree by hash. It has 52 bits, because it is also
 // the cursor of a scan, and clients written in JavaScript need numbers below 2^53.
 func (s *pages) hash(key []byte) uint64 {

@@ -33,6 +33,9 @@ const (
 	elementSize = 240
 )
 
+// The seed decides how pages are split, and so how often a disk is read.
+func init() { collection.SetSeed(17) }
+
 var objectTypes = []record.Type{record.String, record.Hash, record.List, record.Set, record.SortedSet, record.Stream}
 
 func allObjects() (names []string) {

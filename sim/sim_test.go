@@ -35,7 +35,7 @@ func TestContests(t *testing.T) { runSeeds(t, OptionsOfAContest, max(shortRun/8,
 
 // TestSeedsThatHaveFailed runs those that docs/BUGS.md names.
 func TestSeedsThatHaveFailed(t *testing.T) {
-	seeds := []uint64{224, 228, 363}
+	seeds := []uint64{224, 228, 363, 874}
 	each(0, len(seeds), func(i uint64) Options { return OptionsWithLogs(seeds[i]) }, func(o *Options, r *Result) bool {
 		if len(r.Faults) > 0 {
 			report(t, o, r)
