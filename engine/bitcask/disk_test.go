@@ -47,6 +47,11 @@ func diskUse(t *testing.T, size, segments int, segment int64) {
 	o.MergeBytesPerSecond = 1 << 20 // the engine must notice that this is too slow
 	e := open(t, o)
 	m.allowed = func() int64 { return 2*e.ledger.live.Load() + 2*segment }
+	m.removes = func() { // writes must not get the room of a file that is still there
+		if known := e.ledger.pending.Load() + e.ledger.disk.Load(); known < m.total-segment/marginShare {
+			t.Errorf("the ledger has %d of %d bytes when a file is removed", known, m.total)
+		}
+	}
 	u := newUser(t, e, size, live/(16+metaSize+size))
 	for i := range u.keys {
 		u.change(i, engine.Put)
@@ -171,6 +176,7 @@ type meter struct {
 	files   map[string]*int64
 	total   int64
 	allowed func() int64
+	removes func()  // is called before a file is removed; may be nil
 	over    int     // number of writes that exceeded what is allowed
 	share   float64 // the highest part of what is allowed
 	most    int64
@@ -251,6 +257,10 @@ func (m *meter) Rename(from, to string) error {
 }
 
 func (m *meter) Remove(name string) error {
+	if m.mu.Lock(); m.removes != nil {
+		m.removes()
+	}
+	m.mu.Unlock()
 	err := m.FS.Remove(name)
 	if err == nil {
 		m.name(name, nil)

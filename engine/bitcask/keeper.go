@@ -144,7 +144,6 @@ func (k *keeper) next(all []*segment) (run, bool) {
 	led := &k.e.ledger
 	b := account(all, led.live.Load(), limit)
 	led.needed.Store(b.needed)
-	room := led.left() + led.reserve.Load()
 	p.room = math.MaxInt64
 	r, ok := p.choose()
 	// The output of the next merge is reserved as soon as its size is known.
@@ -152,21 +151,31 @@ func (k *keeper) next(all []*segment) (run, bool) {
 	if ok {
 		next = r.cost()
 	}
+	room := k.reserve(next)
 	k.pace.free.Store(b.hurry() || room-next < limit/2)
 	if p.room = room; next > room {
 		r, ok = p.choose()
 	}
-	led.reserve.Store(next)
 	k.wakeWrites() // otherwise they would wait for the end of the next merge
 	if ok && (b.begins() || k.forced.Load() || led.left() <= 0) {
 		return r, true
 	}
 	k.forced.Store(false)
 	if r, ok := p.small(b.used); ok && r.cost() <= p.room {
-		led.reserve.Store(r.cost())
-		return r, true
+		if r.cost() <= k.reserve(r.cost()) {
+			return r, true
+		}
+		k.reserve(next)
+		k.wakeWrites()
 	}
 	return run{}, false
+}
+
+// reserve reserves n bytes for the next merge, and returns the room that a merge has. The room is read afterwards,
+// because writes may take it until then.
+func (k *keeper) reserve(n int64) (room int64) {
+	k.e.ledger.reserve.Store(n)
+	return k.e.ledger.left() + n
 }
 
 // wakeWrites makes waiting writes check again whether they must wait.

@@ -292,14 +292,17 @@ func (m *merger) removeRun() error {
 func (e *Engine) remove(old []*segment) error {
 	e.segments.change(nil, old)
 	var names []string
+	var freed int64
 	for _, s := range old {
 		names = append(names, s.hintName(), s.name)
 		e.marked.Add(-s.dead.drop())
-		e.ledger.disk.Add(-s.disk())
+		freed += s.disk()
 		e.ledger.owed.Add(-s.owed.Swap(0))
 		s.release()
 	}
-	if err := errors.Join(e.removeFiles(names), e.fs.SyncDir(e.opts.Dir)); err != nil {
+	err := e.removeFiles(names)
+	e.ledger.disk.Add(-freed) // only now may writes take the room
+	if err := errors.Join(err, e.fs.SyncDir(e.opts.Dir)); err != nil {
 		return e.wal.fail(fmt.Errorf("removing merged segments: %w", err))
 	}
 	return nil
