@@ -123,11 +123,11 @@ func (x *council) names(ids []ring.ID) string {
 	return fmt.Sprint(names)
 }
 
-// spread tells the newest news to some process, if none knows them.
+// spread tells the newest news to some process, if none knows them. A node that is forgotten could not pass them on.
 func (x *council) spread() {
 	var all []*process
 	for _, n := range x.c.nodes {
-		if n.running() {
+		if n.running() && n.wish != change.Forget {
 			if all = append(all, n.process); n.process.news == x.news() {
 				return
 			}

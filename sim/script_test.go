@@ -120,6 +120,32 @@ func replaceWithoutCopies(p *player) {
 	p.checkLinear(counter, p.history.byKey[counter], objectModel)
 }
 
+// setBelowAMove has a SET arrive late at b and c, which have a greater dot by then, because the log has taken the key. If
+// the SET is reissued, that arrives after the log has taken and deleted its value.
+func setBelowAMove(p *player) {
+	a, b := p.nodes[0], p.nodes[1]
+	late := func(m *message) bool { return m.from == a.number && !exact.Handles(m.data) }
+	p.try(set, a)
+	p.net.holds = late
+	p.try(set, a)
+	p.try(del, b)
+	first := len(p.net.held[0].data)
+	p.net.heal()
+	p.net.holds = func(m *message) bool { return late(m) && len(m.data) > first } // its vector has grown
+	p.w.run(p.w.now + 10*time.Millisecond)
+	p.try(del, b)
+}
+
+// TestSetTakesEffectOnce checks that the log does not take a SET a second time.
+func TestSetTakesEffectOnce(t *testing.T) {
+	kind := calm
+	kind.script = setBelowAMove
+	o := kind.options(0, 3)
+	if r := Run(o); len(r.Faults) > 0 {
+		report(t, &o, &r)
+	}
+}
+
 // TestScripts plays the schedules that show why a rule is needed: without the fault, and with it.
 func TestScripts(t *testing.T) {
 	for _, x := range []struct {

@@ -258,7 +258,7 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 		w.logged = w.logged || held.Logged
 		if quorum.Meets(y.dot, y.deletes, held.Unseen) {
 			y.seen = y.seen.Union(held.Vector)
-			r.Met, r.Known = true, r.Known && held.Known
+			r.Met, r.Known = true, r.Known && w.mayBeRead(held)
 		}
 	}
 	// If the records arrive again by a newer ring, the replica knows them, but not from a reader.
@@ -268,6 +268,12 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 		w.dirty = append(w.dirty, r.Node)
 	}
 	return w.q.Reply(r)
+}
+
+// mayBeRead reports whether somebody may read the write although a replica holds something greater. The log of a slot
+// takes any value that it has not seen, so a reissued write could take effect twice.
+func (w *overwrite) mayBeRead(held *HeldAnswer) bool {
+	return held.Known || held.Logged && !w.beside && !w.clears
 }
 
 // If a call to an owner ends without an answer, the write checks every checkPause whether that owner is down, maxChecks

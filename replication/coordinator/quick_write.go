@@ -386,7 +386,7 @@ func (q *quickWrite) sendAgain(i int) {
 		}
 		held := q.mu.held[n][(to.keys & (1<<i - 1)).len():][:1]
 		w.sightings = append(w.sightings, sighting{to.node, w.records, held})
-		if !k.isClean(&held[0]) && !held[0].Known {
+		if !k.isClean(&held[0]) && !w.mayBeRead(&held[0]) {
 			w.dirty = append(w.dirty, to.node)
 		}
 	}

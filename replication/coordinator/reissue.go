@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/quorum"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/task"
@@ -109,12 +110,12 @@ func (w *overwrite) settle(copies int) error {
 	if err != nil {
 		return w.unmet(copies)
 	}
+	w.pos, w.logged = max(w.pos, r.pos), w.logged || r.logged
 	for j := range w.changes {
 		if !w.precedes(j, &r.found[j].record) {
 			return w.unmet(copies)
 		}
 	}
-	w.pos, w.logged = max(w.pos, r.pos), w.logged || r.logged
 	return nil
 }
 
@@ -146,10 +147,19 @@ func (w *overwrite) successorWaits(x *replica.Records) bool {
 // a write that was not complete when this one began.
 func (w *overwrite) precedes(j int, r *record.Versioned) bool {
 	own := w.changes[j].own
-	if !r.Vector.Has(own) || len(r.Values) == 0 {
-		return r.Vector.Has(own)
+	d := own
+	switch {
+	case !r.Vector.Has(own):
+		return false
+	case w.logged && !w.clears: // the log has removed the values that it has taken
+		for _, x := range r.Vector {
+			if x.Actor != exact.Mover && x.Compare(d) > 0 {
+				d = x
+			}
+		}
+	case len(r.Values) > 0:
+		d = r.Values[0].Dot
 	}
-	d := r.Values[0].Dot
 	if d.Actor == own.Actor && d.HLC >= own.HLC {
 		return true
 	}

@@ -35,6 +35,9 @@ var (
 	errDeposed = errors.New("exact: this node does not lead the slot any more")
 )
 
+// Mover is the actor that removes the values from a plain record when the log has taken them.
+const Mover = slotlog.Mover
+
 // Command is a command in the form in which another node can run it.
 type Command interface {
 	// Words returns what Options.Serve needs. They are copied at once.
