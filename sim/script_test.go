@@ -136,13 +136,30 @@ func setBelowAMove(p *player) {
 	p.try(del, b)
 }
 
-// TestSetTakesEffectOnce checks that the log does not take a SET a second time.
-func TestSetTakesEffectOnce(t *testing.T) {
-	kind := calm
-	kind.script = setBelowAMove
-	o := kind.options(0, 3)
-	if r := Run(o); len(r.Faults) > 0 {
-		report(t, &o, &r)
+// setAfterAWipe has a and b create a set, and wipes b. A SET then reaches c and b, which do not know the key, before a.
+func setAfterAWipe(p *player) {
+	a, b, c := p.nodes[0], p.nodes[1], p.nodes[2]
+	logs := func(m *message) bool { return exact.HasRequests(m.data) }
+	p.net.holds = func(m *message) bool { return logs(m) && m.to == c.number }
+	p.try(grow, a)
+	p.net.holds = logs
+	p.restart(b, "is wiped", b.disk.wiped())
+	p.w.run(p.w.now + 20*time.Millisecond)
+	p.net.holds = func(m *message) bool { return logs(m) || m.between(a, c) }
+	p.try(set, c)
+}
+
+// TestSetsOfLoggedKeys checks that the log takes a SET, and only once.
+func TestSetsOfLoggedKeys(t *testing.T) {
+	for name, play := range map[string]func(*player){"below a move": setBelowAMove, "after a wipe": setAfterAWipe} {
+		t.Run(name, func(t *testing.T) {
+			kind := calm
+			kind.script = play
+			o := kind.options(1, 3)
+			if r := Run(o); len(r.Faults) > 0 {
+				report(t, &o, &r)
+			}
+		})
 	}
 }
 

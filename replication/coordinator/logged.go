@@ -9,6 +9,7 @@ import (
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/exact"
+	"github.com/rldb/rldb/replication/quorum"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/task"
 )
@@ -171,9 +172,46 @@ func toLog(err error) error {
 	return err
 }
 
+// hear notes what a replica that has stored the write says about the log.
+func (w *overwrite) hear(a *writeReply) {
+	w.heardFrom(a.Target.Node, a.answer.Unsure)
+	for i := range a.answer.Held {
+		w.logged = w.logged || a.answer.Held[i].Logged
+	}
+}
+
+func (w *overwrite) heardFrom(n Node, unsure bool) {
+	switch {
+	case !slices.Contains(w.owners, n) || slices.Contains(w.sure, n) || slices.Contains(w.unsure, n):
+	case unsure:
+		w.unsure = append(w.unsure, n)
+	default:
+		w.sure = append(w.sure, n)
+	}
+}
+
+// mayBeLogged reports whether a key may be logged although no replica has said so. That is so if a majority may consist
+// of owners that have forgotten it, and of others that have not answered.
+func (w *overwrite) mayBeLogged() bool {
+	n := len(w.owners)
+	return !w.logged && len(w.unsure) > 0 && !w.weak() && 2*len(w.sure) < n && len(w.sure)+len(w.unsure) < n
+}
+
 // sync has the leader take the values of a write into the log, if a replica has said that a key is there.
 func (w *overwrite) sync() error {
-	if !w.logged || w.beside || w.clears {
+	if w.beside || w.clears {
+		return nil
+	}
+	for w.mayBeLogged() && w.calls.Open() > 0 {
+		if a := w.calls.Next(); w.count(a) && a.outcome == quorum.OK {
+			w.hear(a)
+		}
+	}
+	if w.mayBeLogged() && !w.lenient() {
+		w.c.counts.NoQuorum.Add(1)
+		return errUnsynced
+	}
+	if !w.logged {
 		return nil
 	}
 	_, err := task.Await(context.Background(), w.tasks, func(done func(struct{}, error)) {

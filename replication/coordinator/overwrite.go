@@ -32,11 +32,12 @@ type overwrite struct {
 	err     error    // of decide
 	stored  bool     // the records are stored here, and perhaps elsewhere
 
-	diverts  bool       // it goes to the log instead if a key is there
-	beside   bool       // it stays beside the log, because that has no majority
-	clears   bool       // it belongs to a Clear, which deletes the logged values by itself
-	logged   bool       // a replica has a key in its log
-	replaces record.HLC // the version of the logged value that it deletes
+	diverts      bool       // it goes to the log instead if a key is there
+	beside       bool       // it stays beside the log, because that has no majority
+	clears       bool       // it belongs to a Clear, which deletes the logged values by itself
+	logged       bool       // a replica has a key in its log
+	replaces     record.HLC // the version of the logged value that it deletes
+	sure, unsure []Node     // owners that have said whether a key is logged: see WriteAnswer.Unsure
 
 	q         *quorum.Write
 	dirty     []Node // replicas that held greater dots when the records arrived
@@ -172,6 +173,7 @@ func (w *overwrite) decideHere(x *replica.Records) {
 		x.Put(y.key, &w.records[j].Versioned)
 	}
 	w.sightings = []sighting{{w.self, w.records, nil}}
+	w.heardFrom(w.self, w.c.status.Unsure())
 }
 
 // complete sends the records until the outcome of the write is known.
@@ -253,9 +255,9 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 	if slices.Contains(w.owners, r.Node) { // an owner in the second ring may not have received the slot's data yet
 		w.sightings = append(w.sightings, sighting{r.Node, w.records, a.answer.Held})
 	}
+	w.hear(a)
 	for j := range w.changes {
 		y, held := &w.changes[j], &a.answer.Held[j]
-		w.logged = w.logged || held.Logged
 		if quorum.Meets(y.dot, y.deletes, held.Unseen) {
 			y.seen = y.seen.Union(held.Vector)
 			r.Met, r.Known = true, r.Known && w.mayBeRead(held)

@@ -41,6 +41,7 @@ type Entry struct {
 type WriteAnswer struct {
 	Refused bool         // a conditional write did not cover everything; nothing was stored
 	Weak    bool         // a conditional write was stored by a replica that has lost other acknowledged data
+	Unsure  bool         // the replica may have forgotten that the keys are in its log
 	Held    []HeldAnswer // parallel to the records
 }
 

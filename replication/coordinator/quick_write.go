@@ -30,6 +30,7 @@ type quickWrite struct {
 	turns  keySet // whose turn it has
 	logged keySet // that must go to the log
 	made   keySet // whose records are made, because they need nothing unusual
+	unsure bool   // see WriteAnswer
 	spent  bool   // an overwrite has one of its tickets, so it cannot be used again
 
 	contacts contacts
@@ -52,7 +53,7 @@ type quickKey struct {
 	key    [1]engine.Key
 	record record.Versioned
 	ticket ticket
-	clean  int // replicas that hold the record, and nothing greater
+	clean  int // replicas that hold the record and nothing greater, and know that the key is not logged
 	copies int // other owners that hold the record
 }
 
@@ -151,14 +152,17 @@ func (q *quickWrite) Decide(r *replica.Records) {
 		return
 	}
 	t.RunStep()
-	now := q.c.o.Wall()
+	now, own := q.c.o.Wall(), 1
+	if q.unsure = q.c.status.Unsure(); q.unsure {
+		own = 0
+	}
 	for i := range plain.each {
 		if result, data, expireAt := t.Outcome(i); result == replica.Changed && len(data) <= MaxQuick {
 			k := &q.keys[i]
 			old, _ := r.Versioned(i)
 			k.record.SetPut(old, q.c.store.Mint(k.key[0].Slot, old.Floor(nil), now), record.NewValue(data, expireAt))
 			r.Put(i, &k.record)
-			k.clean, k.copies, q.made = 1, 0, q.made|1<<i
+			k.clean, k.copies, q.made = own, 0, q.made|1<<i
 		}
 	}
 	q.since = q.c.o.Ages()
@@ -238,7 +242,7 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 	m.held[n] = held
 	for i := range keys.each {
 		k := &q.keys[i]
-		if k.copies++; k.isClean(&held[0]) && !held[0].Logged {
+		if k.copies++; k.isClean(&held[0]) && !held[0].Logged && !a.Unsure {
 			k.clean++
 		}
 		if held = held[1:]; k.clean >= q.W {
@@ -380,6 +384,7 @@ func (q *quickWrite) sendAgain(i int) {
 	w.changes = []change{{value: r.Values[0], own: r.Values[0].Dot, dot: r.Values[0].Dot}}
 	w.since, w.pos, w.stored = q.since, q.records.Pos(), true
 	w.sightings = []sighting{{w.self, w.records, nil}}
+	w.heardFrom(w.self, q.unsure)
 	for n, to := range q.contacts {
 		if q.mu.held[n] == nil || !to.keys.has(i) {
 			continue

@@ -50,6 +50,11 @@ func (w *overwrite) renewRecords(x *replica.Records) {
 		if w.logged = w.logged || x.Logged(j); err != nil {
 			old = &record.Versioned{}
 		}
+		// If W is more than a majority, the log may have taken the value without the replicas that have asked for this.
+		if x.Logged(j) && w.mayBeRead(&HeldAnswer{Logged: true}) && w.W > len(w.owners)/2+1 {
+			w.replaced++
+			continue
+		}
 		if err == nil && y.replacedBy(old) {
 			*r = cloned(old)
 			y.dot = slices.MaxFunc(old.Vector, record.Dot.Compare)

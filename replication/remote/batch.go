@@ -204,7 +204,7 @@ func finishWrites(b *batch[coordinator.WriteAnswer], answer []byte, err error) {
 			x.done(coordinator.WriteAnswer{}, err)
 			continue
 		}
-		x.done(coordinator.WriteAnswer{Refused: a.Refused, Weak: a.Weak, Held: a.Held[:x.keys:x.keys]}, nil)
+		x.done(coordinator.WriteAnswer{Refused: a.Refused, Weak: a.Weak, Unsure: a.Unsure, Held: a.Held[:x.keys:x.keys]}, nil)
 		a.Held = a.Held[x.keys:]
 	}
 }

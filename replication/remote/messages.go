@@ -15,7 +15,8 @@ const (
 	stored byte = iota
 	refused
 	notStored
-	storedWeak // a conditional write, by a replica that has lost its data
+	storedWeak   // a conditional write, by a replica that has lost its data
+	storedUnsure // another write, by a replica that may have forgotten logs; so all members know this status
 )
 
 func appendWriteRequest(dst []byte, w *coordinator.WriteRequest) []byte {
@@ -81,7 +82,7 @@ func appendHeld(dst []byte, unseen []record.Dot, known bool, v record.Vector, re
 }
 
 func appendWriteAnswer(dst []byte, a *coordinator.WriteAnswer) []byte {
-	dst = append(begin(dst, KindWrite), statusOf(a.Refused, a.Weak))
+	dst = append(begin(dst, KindWrite), statusOf(a.Refused, a.Weak, a.Unsure))
 	dst = appendCount(dst, len(a.Held))
 	for i := range a.Held {
 		dst = appendHeld(dst, a.Held[i].Unseen, a.Held[i].Known, a.Held[i].Vector, a.Refused)
@@ -94,12 +95,14 @@ func appendWriteAnswer(dst []byte, a *coordinator.WriteAnswer) []byte {
 	return dst
 }
 
-func statusOf(isRefused, weak bool) byte {
+func statusOf(isRefused, weak, unsure bool) byte {
 	switch {
 	case isRefused:
 		return refused
 	case weak:
 		return storedWeak
+	case unsure:
+		return storedUnsure
 	}
 	return stored
 }
@@ -114,7 +117,7 @@ var nothingHeld [batchKeys]coordinator.HeldAnswer
 // readWriteAnswer reads the answer to a write of n records.
 func readWriteAnswer(b []byte, n int) (a coordinator.WriteAnswer, err error) {
 	r := open(b, KindWrite)
-	status := r.byte(storedWeak)
+	status := r.byte(storedUnsure)
 	if status == notStored {
 		text := r.bytes()
 		if r.end() != nil {
@@ -122,7 +125,7 @@ func readWriteAnswer(b []byte, n int) (a coordinator.WriteAnswer, err error) {
 		}
 		return a, notApplied(errors.New(string(text)))
 	}
-	a.Refused, a.Weak = status == refused, status == storedWeak
+	a.Refused, a.Weak, a.Unsure = status == refused, status == storedWeak, status == storedUnsure
 	r.exactly(n)
 	if len(nothingHeld) >= n && !a.Refused && len(r.b) == n && len(bytes.Trim(r.b, "\x00")) == 0 {
 		a.Held = nothingHeld[:n:n]

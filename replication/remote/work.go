@@ -283,7 +283,7 @@ func (w *work) decideWrite(r *replica.Records) {
 	for i := 0; i < len(w.write.Checks) && !w.refused; i++ {
 		w.refused = !w.held(r, len(sent)+i).Accepts(w.write.Checks[i].Vector)
 	}
-	w.out = append(w.out, statusOf(w.refused, w.write.Conditional && w.weak(r)))
+	w.out = append(w.out, statusOf(w.refused, w.write.Conditional && w.weak(r), !w.write.Conditional && w.s.status.Unsure()))
 	w.out = appendCount(w.out, len(sent))
 	for i := range sent {
 		after := w.held(r, i)
