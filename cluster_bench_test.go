@@ -53,10 +53,13 @@ func benchCluster(b *testing.B, nodes []*node, depth int, load func(addr string,
 }
 
 // startNodes starts a cluster, and waits until each node knows all others, and calls itself current.
-func startNodes(b testing.TB, count int) []*node {
+func startNodes(b testing.TB, count int) []*node { return startWith(b, count, "memory") }
+
+// startWith is startNodes with an engine.
+func startWith(b testing.TB, count int, engine string) []*node {
 	var nodes []*node
 	for range count {
-		args := []string{"--port", "0", "--cluster", "--engine", "memory", "--dir", b.TempDir(), "--n", "3", "--r", "2",
+		args := []string{"--port", "0", "--cluster", "--engine", engine, "--dir", b.TempDir(), "--n", "3", "--r", "2",
 			"--w", "2",
 			"--cluster-node-timeout", "10000"} // the machine may be busy
 		if len(nodes) > 0 {

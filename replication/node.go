@@ -124,8 +124,8 @@ func (n *Node) newLogs() *exact.Log {
 	return exact.New(exact.Options{
 		Store: o.Store, Transport: o.Transport, Keeper: o.Logs.Keeper, Upgraded: o.Logs.Upgraded, Lost: o.Logs.Lost,
 		Timeout: cmp.Or(o.Timeout, 500*time.Millisecond), ClaimLife: cmp.Or(o.Quiet, time.Minute), Serve: o.Logs.Serve,
-		Read: func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
-			return n.coordinator.ReadPlain(t, keys)
+		Read: func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error) {
+			return n.coordinator.ReadPlain(t, keys, strict)
 		},
 		Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})

@@ -174,7 +174,8 @@ func (o *operation) call() *coordinator.Call {
 	collections := isObject(o.keys[0]) || o.verb == grow
 	return &coordinator.Call{
 		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch,
-		Collections: collections, Looks: collections, Anywhere: p.node.o.Logs && o.number%2 == 0,
+		Collections: collections, Looks: collections, Separate: len(o.keys) == 1,
+		Anywhere: p.node.o.Logs && o.number%2 == 0,
 	}
 }
 

@@ -79,6 +79,8 @@ var brokenRules = []struct {
 	{"a plain SET stays beside the log", lossy, 3, Bugs{Logs: exact.Faults{NoSync: true}}},
 	{"a key enters the log in one write", lossy, 3, Bugs{Logs: exact.Faults{NoClaim: true}}},
 	{"a claim of an earlier leader is trusted", lossy, 3, Bugs{Logs: exact.Faults{TrustMoving: true}}},
+	{"a tentative write counts in any case", lossy, 3, Bugs{Logs: exact.Faults{NoUndo: true}}},
+	{"a tentative write of an earlier leader is trusted", lossy, 3, Bugs{Logs: exact.Faults{TrustTentative: true}}},
 	{"a read does not wait for the writes that it has seen", lossy.only(swap, get), 3, Bugs{LogBugs: LogBugs{AnyConfirms: true}}},
 	{"an owner without its log counts", losses, 3, Bugs{Logs: exact.Faults{LostCounts: true}}},
 	{"a node runs a command and seems to refuse it", restarts, 3, Bugs{LogBugs: LogBugs{NotSent: true}}},

@@ -120,6 +120,25 @@ func replaceWithoutCopies(p *player) {
 	p.checkLinear(counter, p.history.byKey[counter], objectModel)
 }
 
+// deposeInDoubt has a miss a SET, and make a tentative write of its key. Before that arrives anywhere, c deposes a, which
+// then leads again.
+func deposeInDoubt(p *player) {
+	a, b, c := p.nodes[0], p.nodes[1], p.nodes[2]
+	other := func(n *node, value string) {
+		p.await(&operation{verb: swap, keys: []string{"{p}b"}, values: []string{value}}, n.process, 20*time.Millisecond)
+	}
+	other(a, "first")
+	p.net.holds = func(m *message) bool {
+		if !exact.Handles(m.data) {
+			return m.to == a.number
+		}
+		return m.between(b, c) || m.from == a.number && exact.HasRequests(m.data) && m.data[2] != byte(slotlog.Promise)
+	}
+	p.try(set, b)
+	p.try(swap, a)
+	other(c, "second")
+}
+
 // setBelowAMove has a SET arrive late at b and c, which have a greater dot by then, because the log has taken the key. If
 // the SET is reissued, that arrives after the log has taken and deleted its value.
 func setBelowAMove(p *player) {
@@ -172,6 +191,7 @@ func TestScripts(t *testing.T) {
 		bugs  Bugs
 	}{
 		{"a leader reads without asking", calm, deposeUnnoticed, Bugs{Logs: exact.Faults{NoConfirm: true}}},
+		{"a deposed leader trusts its tentative writes", calm, deposeInDoubt, Bugs{Logs: exact.Faults{NoSecondLook: true}}},
 		{"a restart forgets promises", calm, restartAfterPromise, Bugs{LogBugs: LogBugs{NoPromises: true}}},
 		{"a string beside a collection replaces it", splits, setWithoutMajority(nil, []verb{grow}), Bugs{LogBugs: LogBugs{StringWins: true}}},
 		{"strings beside the log are dropped", splits, setWithoutMajority([]verb{swap}, nil), Bugs{LogBugs: LogBugs{DropBeside: true}}},

@@ -130,6 +130,7 @@ type Call struct {
 	// Collections says that the step is one on collections. Looks says that it must go the way of the commands that look
 	// before they write, even if it only reads.
 	Collections, Looks bool
+	Separate           bool    // see exact.Job
 	Command            Command // for another node, which may have to run it in place of the step
 	Anywhere           bool    // it is sent to an owner if this node is none
 	Batch              *Batch  // in which another node has sent it; may be nil

@@ -82,7 +82,7 @@ func (c *Coordinator) jobOf(x *Call) *exact.Job {
 	if x.c = c; x.Txn.Writes() {
 		x.number = x.enter()
 	}
-	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x)}
+	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x), Separate: x.Separate}
 	return &x.job
 }
 
@@ -144,7 +144,7 @@ func (c *Coordinator) fromLog(err error) error {
 }
 
 // ReadPlain reads plain records for the log: see exact.Options.Read.
-func (c *Coordinator) ReadPlain(t task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
+func (c *Coordinator) ReadPlain(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error) {
 	r, err := c.routeOf(keys[0].Slot, Quorum{}, true)
 	if err != nil {
 		return nil, toLog(err)
@@ -158,6 +158,8 @@ func (c *Coordinator) ReadPlain(t task.Tasks, keys []engine.Key) ([]record.Versi
 	for i := range records {
 		if f := &found.found[i]; f.damaged {
 			return nil, toLog(f.err)
+		} else if strict && f.current < found.R {
+			return nil, exact.ErrNoMajority
 		}
 		records[i] = found.found[i].record
 	}

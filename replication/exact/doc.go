@@ -9,7 +9,7 @@
 //  1. It waits in the queue of its slot (slot.go).
 //  2. If another owner is to lead the slot, the job is sent there with those behind it (forward.go, serve.go, early.go).
 //  3. Otherwise this node asks the owners for a term, unless it has one (elect.go).
-//  4. Its keys are moved to the log, unless they are there (move.go).
+//  4. Its keys are moved to the log, unless they are there (move.go), or are new (tentative.go).
 //  5. It runs on this node's entries, and its changes go to the followers (lead.go, outbox.go, follow.go).
 //  6. It ends when a quorum has accepted its write. The next job does not wait for that.
 //
@@ -20,7 +20,7 @@
 // nobody uses (survey.go).
 //
 // Goroutines. Most work runs on the goroutine that brings a job or a message. The Log owns three loops (ticks, surveys,
-// sweeps), and short tasks for elections, moves, doubts and copies. Close waits for all of them.
+// sweeps), and short tasks for elections, moves, undos, doubts and copies. Close waits for all of them.
 //
 // Locks. slot.mu guards a slot with its leadership and followers. Log.mu and the locks of the outboxes are leaves. No
 // lock is held while a step, the engine or the transport is called. A slot's turn is the right to change its entries. It

@@ -1,6 +1,7 @@
 package exact
 
 import (
+	"math"
 	"slices"
 
 	"github.com/rldb/rldb/replication/slotlog"
@@ -13,6 +14,9 @@ func (s *slot) stepDown() turn {
 	l := s.lead
 	s.lead, l.ended = nil, true
 	s.likely.Store(nil)
+	s.notices.Store(false)
+	open := l.window
+	l.window = window{}
 	var jobs []*Job
 	var waits queue
 	own := false
@@ -37,7 +41,7 @@ func (s *slot) stepDown() turn {
 		waits.end(errDeposed)
 		levelling.end(nil)
 		if len(jobs) > 0 {
-			s.l.inline(func(t task.Tasks) { s.resolve(t, l.term, jobs, own) })
+			s.l.inline(func(t task.Tasks) { s.resolve(t, l.term, &open, jobs, own) })
 		}
 	})
 }
@@ -45,28 +49,25 @@ func (s *slot) stepDown() turn {
 // resolve finds out which jobs of a term have taken effect. These end as they have run, and the others run again.
 //
 // A read ends, too, if a later write is in the log. No other leader can have written before that write.
-func (s *slot) resolve(t task.Tasks, term slotlog.Term, jobs []*Job, own bool) {
-	var end uint64
-	var err error
+func (s *slot) resolve(t task.Tasks, term slotlog.Term, w *window, jobs []*Job, own bool) {
+	var sure, end uint64
+	toReads := errUnconfirmed
 	if slices.ContainsFunc(jobs, func(j *Job) bool { return j.Wrote }) && !s.l.o.Faults.NoHistory {
-		end, err = s.outcome(t, term)
-	}
-	done := 0
-	for i, j := range jobs {
-		if j.Wrote && (err != nil || j.version.N <= end) {
-			done = i + 1
+		if inLog, err := s.outcome(t, term); err == nil {
+			sure, end = s.counted(t, w, inLog)
+		} else {
+			end, toReads = math.MaxUint64, ErrNoMajority
 		}
 	}
-	var ended, refused queue
-	for _, j := range jobs[:done] {
+	good, done := upTo(jobs, sure), upTo(jobs, end)
+	for _, j := range jobs[:good] {
 		j.Copies = max(len(s.l.view.Load().Owners(s.n))/2, 0)
-		ended.push(j)
+		j.end(nil)
 	}
-	if err != nil {
-		endInDoubt(ended)
-	} else {
-		ended.end(nil)
+	for _, j := range jobs[good:done] {
+		j.endInDoubt(toReads)
 	}
+	var refused queue
 	for i := done; i < len(jobs); i++ {
 		if jobs[i].Wrote {
 			s.l.counts.reruns.Add(1)
@@ -89,17 +90,25 @@ func (s *slot) resolve(t task.Tasks, term slotlog.Term, jobs []*Job, own bool) {
 	refused.end(ErrElsewhere)
 }
 
-// endInDoubt ends jobs that have run and whose fate is unknown.
-func endInDoubt(jobs queue) {
-	for jobs.head != nil {
-		switch j := jobs.pop(); {
-		case j.op == opWait:
-			j.end(errDeposed)
-		case j.Wrote:
-			j.end(ErrInDoubt)
-		default:
-			j.end(ErrNoMajority)
+// upTo returns the number of jobs up to the last one whose write has at most the number n.
+func upTo(jobs []*Job, n uint64) (count int) {
+	for i, j := range jobs {
+		if j.Wrote && j.version.N <= n {
+			count = i + 1
 		}
+	}
+	return count
+}
+
+// endInDoubt ends a job that has run and whose fate is unknown. toReads is the error if it has not written.
+func (j *Job) endInDoubt(toReads error) {
+	switch {
+	case j.op == opWait:
+		j.end(errDeposed)
+	case j.Wrote:
+		j.end(ErrInDoubt)
+	default:
+		j.end(toReads)
 	}
 }
 

@@ -34,7 +34,7 @@ type Foreseer interface {
 func (l *leadership) foresee(j *Job, journal *replica.Journal) {
 	b := j.Batch
 	step, ok := j.Step.(Foreseer)
-	if !ok || !b.inOrder || b.foreseen > 0 && b.term != l.term {
+	if !ok || !b.inOrder || journal.Undoable || journal.Notice != nil || b.foreseen > 0 && b.term != l.term {
 		return
 	}
 	l.s.mu.Lock()

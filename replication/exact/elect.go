@@ -117,7 +117,7 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 		if id == v.Self {
 			continue
 		}
-		f := follower{l: l, id: id, out: s.l.outbox(id), vote: slotlog.Full, streams: s.l.up(v, id)}
+		f := follower{l: l, id: id, out: s.l.outbox(id), bit: 1 << len(l.followers), vote: slotlog.Full, streams: s.l.up(v, id)}
 		if i := slices.IndexFunc(voters, func(x slotlog.Voter) bool { return x.ID == id }); i >= 0 && !l.whole {
 			f.vote = voters[i].Vote()
 		}
@@ -153,7 +153,13 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	s.mu.Unlock()
 	s.l.counts.elections.Add(1)
 	l.publish(nil, &journal)
-	return nil
+	if err = l.reclaim(t); err != nil {
+		s.change(func() { l.ended = true })
+	}
+	if err == errDeposed {
+		return errRetry
+	}
+	return err
 }
 
 // ownWrite gives a task of the leader the turn, and the journal for a write. It fails if the term has ended.

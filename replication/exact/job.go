@@ -27,9 +27,10 @@ var (
 	// ErrElsewhere ends a job that another node has sent, and that it must send to a third one, or run itself.
 	ErrElsewhere = errors.New("exact: this node does not lead the slot")
 
-	errLate     = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
-	errBusy     = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
-	errRestless = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
+	errLate        = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
+	errBusy        = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
+	errRestless    = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
+	errUnconfirmed = &Error{"TRYAGAIN the command has read a write that was not confirmed; nothing was applied"}
 
 	errRetry   = errors.New("exact: try again in a moment")
 	errDeposed = errors.New("exact: this node does not lead the slot any more")
@@ -56,6 +57,8 @@ type Job struct {
 	Command Command
 	Batch   *Batch // in which another node has sent the job, or nil
 	End     Ender
+	// Separate says that the step stands for commands of one key each, so that its write may be tentative.
+	Separate bool
 
 	// The results.
 	Here   bool // the transaction has run on this node, and has its results

@@ -26,6 +26,7 @@ type leadership struct {
 	followers []follower
 	few       [2]follower // memory for them
 	checked   uint64      // the epoch in which this node was the primary, and reached a quorum
+	allUp     uint64      // the epoch in which it reached all followers
 	ended     bool        // it must step down
 	paused    int         // copies that no job may run for
 
@@ -41,6 +42,8 @@ type leadership struct {
 	own       int   // pending jobs of this node
 	jobs      int
 	bytes     int
+
+	window window
 }
 
 // follower is another owner, as the leader sees it.
@@ -48,6 +51,7 @@ type follower struct {
 	l   *leadership
 	id  ring.ID
 	out *outbox
+	bit uint32 // that no other follower has
 
 	accepted         uint64 // the last message
 	vote             slotlog.Vote
@@ -70,7 +74,7 @@ const (
 var changeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 func (l *leadership) full() bool {
-	return l.paused > 0 || l.jobs >= maxPending || l.bytes >= maxPendingBytes
+	return l.paused > 0 || l.jobs >= maxPending || l.bytes >= maxPendingBytes || l.window.full()
 }
 
 // enough reports whether this node and the followers that meet a condition are a quorum.
@@ -144,6 +148,7 @@ func (j *Job) openJournal() {
 	j.s.buffer = changeBuffers.Get().(*[]byte)
 	j.journal.Changes = (*j.s.buffer)[:0]
 	j.journal.Stamp = j.s.lead.stamp
+	j.journal.Tentative, j.journal.Undoable = j.s.tentative && j.Separate && j.moves == 0, j.s.undoable
 	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 }
 
@@ -176,6 +181,11 @@ func (j *Job) ran(pos engine.Position, err error) {
 		j.end(err)
 	case j.journal.TooLarge:
 		j.end(ErrTooLarge)
+	case s.undoable && (j.journal.Unlogged != nil || j.journal.Waits):
+		s.mu.Lock()
+		s.queueOf(j).prepend(j)
+		l.window.drain(s.queueOf(j))
+		s.mu.Unlock()
 	case j.journal.Unlogged != nil && j.moves == maxMoves:
 		j.end(errRestless)
 	case j.journal.Unlogged != nil:
@@ -214,6 +224,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 			r.Level = l.level(r.Version.N)
 		}
 		s.remember(&r)
+		l.enter(journal)
 	}
 	for i := range l.followers {
 		switch f := &l.followers[i]; {
@@ -306,6 +317,9 @@ func (f *follower) answered(seq uint64, a *slotlog.Answer, err error) {
 		if seq == l.claims {
 			f.covered, f.current = a.Covered, a.Current
 		}
+		if l.window.open() {
+			l.window.answer(f, seq, a)
+		}
 		if seq > l.committed && l.enough(func(f *follower) bool { return f.accepted >= seq }) {
 			l.committed = seq
 		}
@@ -324,7 +338,7 @@ func (f *follower) answered(seq uint64, a *slotlog.Answer, err error) {
 
 // finished returns the next job that can end, or nil.
 func (l *leadership) finished() turn {
-	if j := l.pending.head; j != nil && j.seq <= l.committed {
+	if j := l.pending.head; j != nil && j.seq <= l.committed && !l.window.holds(j.seq) {
 		l.count(l.pending.pop(), -1)
 		j.Copies = l.having(j.seq)
 		if j.op == opLevel {

@@ -42,8 +42,9 @@ type Options struct {
 	Timeout   time.Duration // of a call to another member
 	ClaimLife time.Duration // how long a key without a value stays logged
 
-	// Read reads plain records by quorum, in a task, whether or not their keys are logged.
-	Read func(t task.Tasks, keys []engine.Key) ([]record.Versioned, error)
+	// Read reads plain records by quorum, in a task, whether or not their keys are logged. If strict is set, only current
+	// owners count.
+	Read func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error)
 	// Serve starts a command that another node has sent. It may keep the words, but not their list. Its job must get the
 	// batch. done copies the command's result. It takes the position that must be durable before, and the error with
 	// which Start has ended it, if that is ErrElsewhere.
@@ -72,6 +73,10 @@ type Faults struct {
 	HalfCounts   bool // an owner with half a copy counts
 	NoWait       bool // a follower takes an early answer without the writes
 	OldDecisions bool // an owner promises terms of decisions that it has left behind
+
+	NoUndo         bool // a tentative write counts whatever the followers say
+	TrustTentative bool // a leader takes the tentative writes of earlier ones as they are
+	NoSecondLook   bool // a deposed leader takes its tentative writes as confirmed if they are in the log
 
 	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in parts
 }
@@ -109,6 +114,7 @@ type Log struct {
 	old    atomic.Pointer[[]ring.ID]
 
 	ticks    atomic.Int64
+	wary     atomic.Int64 // the tick from which writes may be tentative again
 	open     atomic.Int64 // jobs
 	copying  atomic.Int32 // tasks that bring followers up to date
 	kept     atomic.Int64 // bytes of recent writes
@@ -367,7 +373,7 @@ func (l *Log) tickLoop() {
 func (l *Log) watch() {
 	l.watchBatches()
 	l.watched.Take(func(n uint16) {
-		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() {
+		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() || s.notices.Load() {
 			s.haveWatched()
 			s.watch()
 		}

@@ -38,7 +38,7 @@ func startAlone(t *testing.T, keeper Keeper) *Log {
 	l := New(Options{
 		Store: store, Transport: alone{}, Keeper: keeper, Timeout: time.Second, ClaimLife: time.Minute,
 		Tasks: tasks, Random: func() uint64 { return 7 }, Log: log,
-		Read: func(_ task.Tasks, keys []engine.Key) ([]record.Versioned, error) {
+		Read: func(_ task.Tasks, keys []engine.Key, _ bool) ([]record.Versioned, error) {
 			return make([]record.Versioned, len(keys)), nil
 		},
 		Serve: func(_ *Batch, _ [][]byte, done func([][]byte, engine.Position, error)) {

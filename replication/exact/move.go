@@ -156,7 +156,7 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 		if covered && (current || round > 0) || log.o.Faults.NoPlainCheck {
 			return l.settle(t, keys, claims, why.replaced)
 		}
-		found, err := log.o.Read(t, keys)
+		found, err := log.o.Read(t, keys, false)
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ const (
 	kindAwait
 	kindSurvey // see survey.go
 
-	version = 3
+	version = 4
 )
 
 // Handles reports whether a message between members is one for Handle.

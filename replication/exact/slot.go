@@ -21,9 +21,13 @@ type slot struct {
 	open  atomic.Int32 // jobs
 	keeps atomic.Bool  // it has recent writes
 
+	notices atomic.Bool // its leader may have notices to remove
+
 	likely atomic.Pointer[leadership] // lead, for Prefetch
 
-	// The turn guards these two.
+	// The turn guards these four.
+	tentative, undoable bool // for the journal of the running job
+
 	pos    engine.Position // of the last write here
 	buffer *[]byte         // of the running job: see changeBuffers
 
@@ -148,6 +152,11 @@ func (s *slot) drive() {
 // next decides what to do next, or returns nil. Not everything that it returns has the turn.
 func (s *slot) next() turn {
 	if l := s.lead; l != nil {
+		if l.window.open() {
+			if x := l.review(); x != nil {
+				return x
+			}
+		}
 		if x := l.finished(); x != nil {
 			return x
 		}
@@ -166,6 +175,8 @@ func (s *slot) next() turn {
 		x := s.turns[0]
 		s.turns[0], s.turns, s.busy = nil, s.turns[1:], true
 		return x
+	case s.lead != nil && s.lead.window.needsTurn():
+		return s.lead.tend()
 	case s.own.head == nil && s.sent.head == nil:
 		return nil
 	}
@@ -294,16 +305,26 @@ func (s *slot) runHere(v *View, q *queue) turn {
 		return l.catchUp(true)
 	case l.full():
 		return nil
-	case j.op == opSync && j.moves == 0:
+	case j.op == opSync && j.moves == 0 && !l.window.open():
 		return s.move(l, j, j.keys)
 	}
 	return s.runFirst(q)
 }
 
-// runFirst gives the first job of a queue the turn.
+// runFirst gives the first job of a queue the turn, unless it must wait for tentative writes.
 func (s *slot) runFirst(q *queue) turn {
-	s.busy, s.failures, s.avoided = true, 0, nil
+	if w := &s.lead.window; w.open() && !q.head.followsTentative() {
+		w.drain(q)
+		return nil
+	}
+	s.giveTurn()
 	return (*jobStep)(q.pop())
+}
+
+// giveTurn takes the turn for a job. The caller must hold mu.
+func (s *slot) giveTurn() {
+	s.busy, s.failures, s.avoided = true, 0, nil
+	s.tentative, s.undoable = s.lead.mayAssume(), s.lead.window.open()
 }
 
 // prepared ends an election.
@@ -363,7 +384,7 @@ func (s *slot) watch() {
 	}
 	own, sent = s.own.take(late), s.sent.take(late)
 	if l := s.lead; l != nil {
-		pending = l.giveUp(late)
+		pending, l.window.due = l.giveUp(late), len(l.window.confirmed) > 0
 		if l.ended = l.ended || closed || l.pending.head != nil && !l.reaches(); !l.ended {
 			then = l.catchUp(!l.streams())
 		}
@@ -371,7 +392,9 @@ func (s *slot) watch() {
 	s.drive()
 	own.end(errLate)
 	sent.end(errLate)
-	endInDoubt(pending)
+	for pending.head != nil {
+		pending.pop().endInDoubt(ErrNoMajority)
+	}
 	if then != nil {
 		then.begin()
 	}

@@ -189,7 +189,9 @@ func (s *slot) drop(t task.Tasks, keep bool) error {
 		err := s.pages(t, space, func(items []replica.Item) error {
 			var changes []byte
 			for i := range items {
-				changes = slotlog.AppendRemoval(changes, space, items[i].Key.Name)
+				if _, isNotice := items[i].Notice(); !isNotice || !keep { // the first leader needs those
+					changes = slotlog.AppendRemoval(changes, space, items[i].Key.Name)
+				}
 			}
 			partly := from
 			partly.Incomplete = partly.Incomplete || !keep

@@ -10,7 +10,7 @@ type Replacer interface {
 	Replace() *Job
 }
 
-// Try runs a transaction at once, if this node leads its slot and nothing has to wait. Then j waits for the quorum, and
+// Try runs the transaction of a command with one key at once, if this node leads its slot and nothing has to wait. Then j waits for the quorum, and
 // the transaction can be used again. If Try returns false, nothing has happened, except that the step may have decided.
 func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool {
 	s := l.slot(t.KeyAt(0).Slot)
@@ -18,10 +18,10 @@ func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool 
 		return false
 	}
 	*j = Job{}
-	j.End, j.s = end, s
+	j.End, j.s, j.Separate = end, s, true
 	j.openJournal()
 	l.logged.Bind(t, t.Binding(step), &j.journal)
-	if !l.logged.Try(t) || t.Err() != nil || j.journal.TooLarge || j.journal.Unlogged != nil {
+	if !l.logged.Try(t) || t.Err() != nil || j.journal.TooLarge || j.journal.Unlogged != nil || j.journal.Waits {
 		s.buffer = nil
 		s.endTurn()
 		return false
@@ -39,7 +39,7 @@ func (s *slot) tryTurn() bool {
 	if !s.free() || s.own.head != nil || v == nil || !s.usual(v, epoch) || s.l.closed() {
 		return false
 	}
-	s.busy, s.failures = true, 0
+	s.giveTurn()
 	return true
 }
 

@@ -19,7 +19,7 @@ const (
 	stateSpace   = 33 // this node's version and promise, which are not part of the log
 	loggedSpace  = 34 // the logged keys of database 0
 	claimSpace   = 35 // slotlog.Claim; see movingAt for the meta
-	HistorySpace = 36 // slotlog.History
+	HistorySpace = 36 // slotlog.History, and the notices of tentative writes
 )
 
 // The state of a slot is the metas of two entries without values: term and number of the version; the promise, and 1

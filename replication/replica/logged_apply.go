@@ -220,6 +220,10 @@ func (a *applier) change(e *engine.Txn, p *appliedPart, c *slotlog.Change, i int
 		p.result.Err = ErrDiffers
 		return false
 	}
+	if isNotice(c.Space, c.Name) {
+		p.result.Covered, ok = lacksAll(e, p.Slot, to.Body)
+		return ok
+	}
 	if c.Space != claimSpace {
 		return true
 	}

@@ -98,14 +98,18 @@ func (l *Logged) Export(keys []engine.Key, done func([]byte, error)) {
 	var b []byte
 	l.run(Read, slices.Clone(keys), func(e *engine.Txn) {
 		b = b[:0]
-		for i, k := range keys {
-			if old := &e.Old[i]; old.Found {
-				b = slotlog.AppendChange(b, k.Space, k.Name, (*[16]byte)(&old.Meta), nil, nil, old.Value)
-			} else {
-				b = slotlog.AppendRemoval(b, k.Space, k.Name)
-			}
+		for i := range keys {
+			b = appendEntry(b, &keys[i], &e.Old[i])
 		}
 	}, func(_ engine.Position, err error) { done(b, err) })
+}
+
+// appendEntry appends the change that makes x the entry of k.
+func appendEntry(b []byte, k *engine.Key, x *engine.Entry) []byte {
+	if !x.Found {
+		return slotlog.AppendRemoval(b, k.Space, k.Name)
+	}
+	return slotlog.AppendChange(b, k.Space, k.Name, (*[16]byte)(&x.Meta), nil, nil, x.Value)
 }
 
 // Look returns this node's copies of the logged values of some keys, which may be outdated. The dot of a value has its

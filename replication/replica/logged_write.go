@@ -16,13 +16,21 @@ type Journal struct {
 	Patient bool            // plain values that have arrived for logged keys may wait
 	Stamp   Stamp           // moving claims with this stamp count as settled, and the write settles them
 
+	Tentative bool // the write may create keys without claims: see logged_tentative.go
+	Undoable  bool // it follows such a write, and may have to be undone with that
+
 	// The results. Unless Wrote is set, nothing has changed.
 	Wrote    bool
 	Changes  []byte       // for the followers
 	Unlogged []engine.Key // these keys must be moved to the log before the transaction can run
 	TooLarge bool
+	Waits    bool   // the write could not be undone
+	Notice   []byte // the keys that it has created without claims; nil: it is not tentative
+	Undo     []byte // the changes that undo it, if it is tentative or Undoable
 
 	l       *Logged
+	keys    int             // that the step has begun with
+	fresh   []int           // the indexes of those for Notice
 	stamped bool            // a key has a claim with Stamp
 	blind   bool            // the step needs no values
 	settles []slotlog.Claim // of the keys, if the transaction settles claims
@@ -95,11 +103,14 @@ func (j *Journal) Tidies() bool { return j.Wrote && len(j.rests) > 0 }
 // begin is called at the start of Decide. It returns false if the step must not run.
 func (j *Journal) begin(t *Txn) bool {
 	j.Wrote, j.TooLarge, j.Changes, j.Unlogged, j.rests = false, false, j.Changes[:0], nil, nil
-	j.stamped = false
+	j.stamped, j.Waits, j.Notice, j.Undo, j.keys, j.fresh = false, false, nil, nil, len(t.eng.Keys), t.fresh[:0]
 	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {
 		if !j.admit(t, i) {
 			return false
 		}
+	}
+	if t.fresh = j.fresh; j.Unlogged != nil {
+		j.giveUp(t)
 	}
 	return j.Unlogged == nil
 }
@@ -114,15 +125,23 @@ func (j *Journal) admit(t *Txn, i int) (ok bool) {
 	if !ok {
 		return false
 	}
+	if isNew, ok := j.isNew(t, i, &claim); isNew || !ok {
+		j.fresh = append(j.fresh, i)
+		return ok
+	}
 	if j.Stamp.isOn(claim.Meta) && j.l.isYoung(claim.Meta, t.now) {
 		claim.Meta[movingAt], j.stamped = 0, true
 	}
 	logged, ok := j.l.settled(&t.eng, k, &t.eng.Old[i], &claim, t.now, j.Patient)
 	if ok && !logged {
-		k.Space, k.Name = 0, bytes.Clone(k.Name)
-		j.Unlogged = append(j.Unlogged, k)
+		j.unlogged(k)
 	}
 	return ok
+}
+
+func (j *Journal) unlogged(k engine.Key) {
+	k.Space, k.Name = 0, bytes.Clone(k.Name)
+	j.Unlogged = append(j.Unlogged, k)
 }
 
 // settled reports whether the log knows the value of a key, whose entries there are value and claim. Unless patient is
@@ -174,7 +193,7 @@ func (j *Journal) end(t *Txn) bool {
 			return false
 		}
 	}
-	return j.record(&t.eng)
+	return j.provide(t) && j.record(&t.eng)
 }
 
 // claim adds the change of key i's claim. A key that loses its value stays logged for a while: otherwise a plain write
@@ -229,14 +248,16 @@ func (j *Journal) dropSiblings(t *Txn, k engine.Key, c *slotlog.Claim, exists bo
 	return true
 }
 
+// changes reports whether a transaction changes entry i.
+func changes(e *engine.Txn, i int) bool {
+	return e.New[i].Action == engine.Put || e.New[i].Action == engine.Delete && e.Old[i].Found
+}
+
 // record encodes the changes of a transaction, and adds that of the version. It returns false if they do not count.
 func (j *Journal) record(e *engine.Txn) bool {
-	changes := func(i int) bool {
-		return e.New[i].Action == engine.Put || e.New[i].Action == engine.Delete && e.Old[i].Found
-	}
 	some := false
 	for i := range e.New {
-		if !changes(i) {
+		if !changes(e, i) {
 			continue
 		}
 		switch k, c := &e.Keys[i], &e.New[i]; {
@@ -260,7 +281,7 @@ func (j *Journal) record(e *engine.Txn) bool {
 	}
 	j.Wrote = true
 	for i := range e.New {
-		if changes(i) {
+		if changes(e, i) {
 			j.l.changed(&e.Keys[i], &e.Old[i], &e.New[i])
 		}
 	}
@@ -361,6 +382,7 @@ func (s *settler) Decide(t *Txn) {
 	for i := range s.claims {
 		switch v := s.claims[i].Value; {
 		case v == nil && (!t.Exists(i) || t.Version(i) != s.replaced):
+		case v != nil && v.Expired(t.now) && t.Exists(i) && s.l.longBefore(v, record.HLC(t.Version(i))):
 		case v == nil || v.Expired(t.now):
 			t.Delete(i)
 		default:
@@ -368,6 +390,12 @@ func (s *settler) Decide(t *Txn) {
 			t.Set(i, v.Value, v.ExpireAt)
 		}
 	}
+}
+
+// longBefore reports whether a plain value had expired long before a logged one was written. Some owners may have reaped
+// it by then, and confirmed a tentative write of its key.
+func (l *Logged) longBefore(v *record.Value, logged record.HLC) bool {
+	return max(v.Dot.HLC.Milli(), v.ExpireAt) < logged.Milli()-l.life/2
 }
 
 // Done implements Step.
@@ -381,24 +409,32 @@ func (s *settler) Done(t *Txn) {
 
 // Remove runs the write that removes entries that are due and are no keys: claims, and pages of removed collections.
 func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position, error)) {
-	j.l = l
-	var decided *engine.Txn
-	l.run(MetaOnly, slices.Clone(keys), func(e *engine.Txn) {
-		decided = e
+	l.write(MetaOnly, slices.Clone(keys), j, func(e *engine.Txn) bool {
 		now := l.store.clock.Milli()
-		j.Wrote, j.Changes = false, j.Changes[:0]
 		for i := range keys {
 			switch old := e.Old[i]; {
 			case !old.Found || l.dueOf(keys[i].Space, old.Meta) > now:
 			case keys[i].Space == garbageSpace:
 				if !freePages(e, i) {
-					return
+					return false
 				}
 			case keys[i].Space == claimSpace && !isMoving(old.Meta):
 				e.New[i].Action = engine.Delete
 			}
 		}
-		j.record(e)
+		return true
+	}, done)
+}
+
+// write runs a write that changes no keys. decide returns false if it must be called again.
+func (l *Logged) write(mode engine.Mode, keys []engine.Key, j *Journal, decide func(*engine.Txn) bool,
+	done func(engine.Position, error)) {
+	j.l = l
+	var decided *engine.Txn
+	l.run(mode, keys, func(e *engine.Txn) {
+		if decided, j.Wrote, j.Changes = e, false, j.Changes[:0]; decide(e) {
+			j.record(e)
+		}
 	}, func(pos engine.Position, err error) {
 		if err != nil {
 			j.rejected(decided)

@@ -43,6 +43,7 @@ type Txn struct {
 	lent    *workspace  // nil until a collection is used
 
 	journal *Journal     // nil unless the leader of a slot runs the transaction
+	fresh   []int        // memory for the journal
 	parts   parts        // see UseParts
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
 

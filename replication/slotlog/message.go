@@ -77,7 +77,7 @@ func (r *Reader) Request(to *Request) {
 type Answer struct {
 	Status  Status
 	State        // after the request: see Tell
-	Covered bool // the write has moving claims, and these have seen all plain writes that the owner has of their keys
+	Covered bool // the owner has no plain write that the moving claims, or the tentative write, have not seen
 	Current bool // the owner's plain records count for reads
 	Body    []byte
 }
