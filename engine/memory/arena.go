@@ -26,6 +26,11 @@ const (
 
 	// keepOne is the size of blocks of which the arena keeps one with its pages in any case, in bytes.
 	keepOne = 64 << 10
+
+	// A block gets its pages by one system call for each 1/aheadShare of it, or each maxAhead bytes. That is faster than
+	// a fault for each page.
+	aheadShare = 8
+	maxAhead   = 32 << 10
 )
 
 // arena hands out blocks whose sizes are powers of two. It reserves address space in chunks, and
@@ -130,6 +135,11 @@ func (a *arena) carve(size int) ([]byte, error) {
 func (a *arena) touch(b *block, n int) {
 	if n <= b.touched {
 		return
+	}
+	step := roundUp(min(len(b.mem)/aheadShare, maxAhead), a.page)
+	if n-b.touched <= a.page && step > a.page { // it is filled bit by bit
+		n = min(b.touched+step, len(b.mem))
+		populateMemory(b.mem[b.touched:n])
 	}
 	n = min(roundUp(n, a.page), len(b.mem))
 	a.used.Add(int64(n - b.touched))

@@ -10,3 +10,5 @@ const (
 )
 
 func adviseMapped([]byte) {}
+
+func populateMemory([]byte) {}

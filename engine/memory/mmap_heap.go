@@ -14,3 +14,5 @@ func unmapMemory([]byte) {}
 
 // discardMemory does nothing: the block keeps its memory until its next use.
 func discardMemory([]byte) {}
+
+func populateMemory([]byte) {}

@@ -14,3 +14,7 @@ const (
 // process now and then. A huge page then comes back as 512 page faults, and prefetching cannot make
 // up for those.
 func adviseMapped(mem []byte) { _ = unix.Madvise(mem, unix.MADV_NOHUGEPAGE) }
+
+// populateMemory gives whole pages their memory. If the system refuses, as Linux before 5.14 does, they get it at their
+// first use.
+func populateMemory(mem []byte) { _ = unix.Madvise(mem, unix.MADV_POPULATE_WRITE) }

@@ -191,33 +191,41 @@ func (e *Engine) applyMany(t *engine.Txn, large []ref) error {
 			return engine.ErrTooLarge
 		}
 	}
-	var buf [16]ref
+	var buf [16]stagedChange
 	staged := buf[:0]
 	if len(t.Keys) > len(buf) {
-		var more [512]ref // on the stack, too, but cleared only if it is needed
+		var more [512]stagedChange // on the stack, too, but cleared only if it is needed
 		staged = slices.Grow(more[:0], len(t.Keys))
 	}
 	for i := range t.Keys {
-		r, err := e.stageOne(t, i, large)
+		r, added, err := e.stageOne(t, i, large)
 		if err != nil {
 			e.unstage(t, staged)
 			e.discard(t, large, i+1)
 			return err
 		}
-		staged = append(staged, r)
+		staged = append(staged, stagedChange{r, added})
 	}
-	for i, r := range staged {
-		e.commitOne(t, i, r)
+	for i, x := range staged {
+		if !x.added {
+			e.commitOne(t, i, x.ref)
+		}
 	}
 	return nil
 }
 
+// stagedChange is the result of stageOne.
+type stagedChange struct {
+	ref   ref
+	added bool
+}
+
 // stageOne does the part of a change that can fail. It returns the new object, or 0 if the change
-// needs none. If it fails, it has freed the object.
-func (e *Engine) stageOne(t *engine.Txn, i int, large []ref) (r ref, err error) {
+// needs none, and whether it has added a new key, so that nothing is left to do. If it fails, it has freed the object.
+func (e *Engine) stageOne(t *engine.Txn, i int, large []ref) (r ref, added bool, err error) {
 	k, ch := &t.Keys[i], &t.New[i]
 	if ch.Action != engine.Put {
-		return 0, nil
+		return 0, false, nil
 	}
 	s := &e.shards[shardOf(k.Slot)]
 	at := location{ref: ref(t.Old[i].Ref)} // the rest is only needed for a new key
@@ -228,28 +236,25 @@ func (e *Engine) stageOne(t *engine.Txn, i int, large []ref) (r ref, err error) 
 	case i < len(large) && large[i] != 0:
 		r = large[i]
 	case s.inPlace(at.ref, k, ch):
-		return 0, nil
+		return 0, false, nil
 	default:
 		r, err = s.stage(at.ref, k, ch)
 	}
 	if err == nil && at.ref == 0 {
 		err = s.add(at, k, r)
 	}
-	return r, err
+	return r, at.ref == 0, err
 }
 
 // unstage undoes stageOne for the first len(staged) keys.
-func (e *Engine) unstage(t *engine.Txn, staged []ref) {
-	for i, r := range staged {
-		if r == 0 {
-			continue
-		}
+func (e *Engine) unstage(t *engine.Txn, staged []stagedChange) {
+	for i, x := range staged {
 		k := &t.Keys[i]
-		s := &e.shards[shardOf(k.Slot)]
-		if at := s.find(k); at.ref == r {
-			s.delete(at, k)
-		} else {
-			s.heap.free(r)
+		switch s := &e.shards[shardOf(k.Slot)]; {
+		case x.added:
+			s.delete(s.find(k), k)
+		case x.ref != 0:
+			s.heap.free(x.ref)
 		}
 	}
 }
@@ -269,8 +274,7 @@ func (e *Engine) commitOne(t *engine.Txn, i int, r ref) {
 	switch {
 	case ch.Action == engine.Delete && at.ref != 0:
 		s.delete(at, k)
-	case ch.Action != engine.Put || at.ref == r:
-		// There is nothing to do, or stageOne has done it.
+	case ch.Action != engine.Put:
 	case r != 0:
 		s.replace(at, r)
 	default:
