@@ -2,6 +2,7 @@ package exact
 
 import (
 	"errors"
+	"sync"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -261,6 +262,8 @@ type writing struct {
 	others map[uint64]int32
 }
 
+var spareCounts = sync.Pool{New: func() any { return map[uint64]int32{} }}
+
 func (w *writing) has(hash uint64) bool { return w.jobs > 0 && w.hash == hash || w.others[hash] > 0 }
 
 // add counts a job that starts (1) or ends (-1).
@@ -271,14 +274,16 @@ func (w *writing) add(j *Job, n int32) {
 		case w.jobs > 0 && w.hash == hash, w.jobs == 0 && n > 0:
 			w.hash, w.jobs = hash, w.jobs+n
 		case w.others == nil:
-			w.others = map[uint64]int32{hash: n}
+			w.others = spareCounts.Get().(map[uint64]int32)
+			w.others[hash] = n
 		default:
 			if w.others[hash] += n; w.others[hash] == 0 {
 				delete(w.others, hash)
 			}
 		}
 	}
-	if w.jobs == 0 && len(w.others) == 0 {
+	if w.others != nil && w.jobs == 0 && len(w.others) == 0 {
+		spareCounts.Put(w.others)
 		w.others = nil
 	}
 }
