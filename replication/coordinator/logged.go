@@ -195,8 +195,15 @@ func (w *overwrite) heardFrom(n Node, unsure bool) {
 // mayBeLogged reports whether a key may be logged although no replica has said so. That is so if a majority may consist
 // of owners that have forgotten it, and of others that have not answered.
 func (w *overwrite) mayBeLogged() bool {
-	n := len(w.owners)
-	return !w.logged && len(w.unsure) > 0 && !w.weak() && 2*len(w.sure) < n && len(w.sure)+len(w.unsure) < n
+	var sure, unsure int
+	for _, n := range w.owners {
+		if slices.Contains(w.sure, n) {
+			sure++
+		} else if slices.Contains(w.unsure, n) {
+			unsure++
+		}
+	}
+	return !w.logged && unsure > 0 && !w.weak() && 2*sure < len(w.owners) && sure+unsure < len(w.owners)
 }
 
 // sync has the leader take the values of a write into the log, if a replica has said that a key is there.
@@ -205,7 +212,7 @@ func (w *overwrite) sync() error {
 		return nil
 	}
 	for w.mayBeLogged() && w.calls.Open() > 0 {
-		if a := w.calls.Next(); w.count(a) && a.outcome == quorum.OK {
+		if a := w.calls.Next(); (w.count(a) || w.replaced == len(w.records)) && a.outcome == quorum.OK {
 			w.hear(a)
 		}
 	}

@@ -53,8 +53,10 @@ type quickKey struct {
 	key    [1]engine.Key
 	record record.Versioned
 	ticket ticket
-	clean  int // replicas that hold the record and nothing greater, and know that the key is not logged
-	copies int // other owners that hold the record
+	clean  int  // replicas that hold the record and nothing greater, and do not have the key in their logs
+	unsure int  // those of them that may have forgotten that; they count only when all owners have answered
+	copies int  // other owners that hold the record
+	logged bool // one of them has the key in its log
 }
 
 const (
@@ -152,9 +154,9 @@ func (q *quickWrite) Decide(r *replica.Records) {
 		return
 	}
 	t.RunStep()
-	now, own := q.c.o.Wall(), 1
+	now, unsure := q.c.o.Wall(), 0
 	if q.unsure = q.c.status.Unsure(); q.unsure {
-		own = 0
+		unsure = 1
 	}
 	for i := range plain.each {
 		if result, data, expireAt := t.Outcome(i); result == replica.Changed && len(data) <= MaxQuick {
@@ -162,7 +164,7 @@ func (q *quickWrite) Decide(r *replica.Records) {
 			old, _ := r.Versioned(i)
 			k.record.SetPut(old, q.c.store.Mint(k.key[0].Slot, old.Floor(nil), now), record.NewValue(data, expireAt))
 			r.Put(i, &k.record)
-			k.clean, k.copies, q.made = own, 0, q.made|1<<i
+			k.clean, k.unsure, k.copies, k.logged, q.made = 1, unsure, 0, false, q.made|1<<i
 		}
 	}
 	q.since = q.c.o.Ages()
@@ -242,10 +244,8 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 	m.held[n] = held
 	for i := range keys.each {
 		k := &q.keys[i]
-		if k.copies++; k.isClean(&held[0]) && !held[0].Logged && !a.Unsure {
-			k.clean++
-		}
-		if held = held[1:]; k.clean >= q.W {
+		k.count(&held[0], a.Unsure)
+		if held = held[1:]; k.clean-k.unsure >= q.W || k.clean >= q.W && k.copies == len(q.owners)-1 && !k.logged {
 			m.open &^= 1 << i
 		}
 	}
@@ -262,6 +262,15 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 		q.answer()
 	}
 	q.partDone()
+}
+
+// count counts the answer of another owner that holds the record.
+func (k *quickKey) count(held *HeldAnswer, unsure bool) {
+	if k.copies, k.logged = k.copies+1, k.logged || held.Logged; k.isClean(held) && !held.Logged {
+		if k.clean++; unsure {
+			k.unsure++
+		}
+	}
 }
 
 // isClean reports whether a replica held nothing that takes precedence over the write.
