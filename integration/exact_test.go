@@ -429,7 +429,8 @@ func TestOneElementOfAMillion(t *testing.T) {
 		its, _ := strconv.Atoi(n.infoField("rldb_log_copied_bytes"))
 		bytes += its
 	}
-	if t.Logf("the repair took %d bytes", bytes); bytes == 0 || bytes > 16<<10 {
-		t.Errorf("the repair took %d bytes, want at most 16 KB", bytes)
+	// One comparison takes 11 KB. It begins again whenever a node that starts takes the lead.
+	if t.Logf("the repair took %d bytes", bytes); bytes == 0 || bytes > 64<<10 {
+		t.Errorf("the repair took %d bytes, want at most 64 KB", bytes)
 	}
 }
