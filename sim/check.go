@@ -148,9 +148,10 @@ func (c *cluster) checkKey(key string) {
 	}
 }
 
-// checkSeen checks that a value had been written when it was read.
+// checkSeen checks that a value had been written when it was read. The client of a refused operation has read nothing,
+// whatever a run that did not count has seen.
 func (c *cluster) checkSeen(key string, o *operation, at int) {
-	if o.seen == nil {
+	if o.seen == nil || o.end == no {
 		return
 	}
 	for _, v := range o.seen[at] {
