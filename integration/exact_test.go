@@ -424,13 +424,14 @@ func TestOneElementOfAMillion(t *testing.T) {
 	c.startAll()
 	c.waitHealthy(c.nodes...)
 	c.waitSameValues(3, 1, "large")
-	bytes := 0
+	bytes, comparisons := 0, 0
 	for _, n := range c.nodes {
 		its, _ := strconv.Atoi(n.infoField("rldb_log_copied_bytes"))
-		bytes += its
+		begun, _ := strconv.Atoi(n.infoField("rldb_log_copies"))
+		bytes, comparisons = bytes+its, comparisons+begun
 	}
-	// One comparison takes 11 KB. It begins again whenever a node that starts takes the lead.
-	if t.Logf("the repair took %d bytes", bytes); bytes == 0 || bytes > 64<<10 {
-		t.Errorf("the repair took %d bytes, want at most 64 KB", bytes)
+	// The comparison begins again whenever a node that starts takes the lead.
+	if t.Logf("the repair took %d bytes", bytes); bytes == 0 || bytes > min(comparisons, 4)*16<<10 {
+		t.Errorf("the repair took %d bytes in %d comparisons, want at most 16 KB each and 64 KB in all", bytes, comparisons)
 	}
 }

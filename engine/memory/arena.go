@@ -131,7 +131,7 @@ func (a *arena) carve(size int) ([]byte, error) {
 	return mem, nil
 }
 
-// touch counts the pages of b up to its n-th byte as used.
+// touch counts the pages of b up to its n-th byte as used, and perhaps some more: see aheadShare.
 func (a *arena) touch(b *block, n int) {
 	if n <= b.touched {
 		return

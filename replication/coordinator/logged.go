@@ -156,12 +156,14 @@ func (c *Coordinator) ReadPlain(t task.Tasks, keys []engine.Key, strict bool) ([
 	}
 	records := make([]record.Versioned, len(keys))
 	for i := range records {
-		if f := &found.found[i]; f.damaged {
+		switch f := &found.found[i]; {
+		case f.damaged:
 			return nil, toLog(f.err)
-		} else if strict && f.current < found.R {
+		case strict && f.current < found.R:
 			return nil, exact.ErrNoMajority
+		default:
+			records[i] = f.record
 		}
-		records[i] = found.found[i].record
 	}
 	return records, nil
 }
@@ -206,9 +208,12 @@ func (w *overwrite) mayBeLogged() bool {
 	return !w.logged && unsure > 0 && !w.weak() && 2*sure < len(w.owners) && sure+unsure < len(w.owners)
 }
 
+// syncs reports whether the log must take the values of keys that are there.
+func (w *overwrite) syncs() bool { return !w.beside && !w.clears }
+
 // sync has the leader take the values of a write into the log, if a replica has said that a key is there.
 func (w *overwrite) sync() error {
-	if w.beside || w.clears {
+	if !w.syncs() {
 		return nil
 	}
 	for w.mayBeLogged() && w.calls.Open() > 0 {

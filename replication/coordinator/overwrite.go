@@ -274,9 +274,7 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 
 // mayBeRead reports whether somebody may read the write although a replica holds something greater. The log of a slot
 // takes any value that it has not seen, so a reissued write could take effect twice.
-func (w *overwrite) mayBeRead(held *HeldAnswer) bool {
-	return held.Known || held.Logged && !w.beside && !w.clears
-}
+func (w *overwrite) mayBeRead(held *HeldAnswer) bool { return held.Known || held.Logged && w.syncs() }
 
 // If a call to an owner ends without an answer, the write checks every checkPause whether that owner is down, maxChecks
 // times. A broken connection is replaced at once, and a silent member is noticed after the node timeout. Mostly the

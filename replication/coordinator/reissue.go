@@ -51,7 +51,7 @@ func (w *overwrite) renewRecords(x *replica.Records) {
 			old = &record.Versioned{}
 		}
 		// If W is more than a majority, the log may have taken the value without the replicas that have asked for this.
-		if x.Logged(j) && w.mayBeRead(&HeldAnswer{Logged: true}) && w.W > len(w.owners)/2+1 {
+		if x.Logged(j) && w.syncs() && w.W > len(w.owners)/2+1 {
 			w.replaced++
 			continue
 		}

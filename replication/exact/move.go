@@ -174,6 +174,13 @@ func (s *slot) apply(t task.Tasks, changes []byte, from, to slotlog.State) (repl
 	})
 }
 
+// store stores changes that the leader has encoded itself as the write of a journal. The caller must have the turn.
+func (l *leadership) store(t task.Tasks, journal *replica.Journal, changes []byte) (replica.Applied, error) {
+	journal.Wrote, journal.Changes = true, changes
+	to := slotlog.State{Version: journal.Version, Promised: l.term}
+	return l.s.apply(t, changes, to, to)
+}
+
 // applied is a function as a replica.Applier.
 type applied func(replica.Applied, error)
 
@@ -187,9 +194,7 @@ func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool,
 	if err != nil {
 		return false, false, err
 	}
-	journal.Wrote, journal.Changes = true, changes
-	to := slotlog.State{Version: journal.Version, Promised: l.term}
-	own, err := s.apply(t, changes, to, to)
+	own, err := l.store(t, journal, changes)
 	if err != nil {
 		s.endTurn()
 		return false, false, err

@@ -96,6 +96,7 @@ func (l *leadership) mayAssume() bool {
 	return true
 }
 
+// beWary pauses the tentative writes of all slots.
 func (l *Log) beWary() { l.wary.Store(l.ticks.Load() + waryTicks) }
 
 // enter adds the write of the last message to the window, if it belongs there. The caller must have the turn, and
@@ -209,9 +210,7 @@ func (l *leadership) tend() turn {
 // undo makes the write that undoes the window, and ends the term and the turn.
 func (l *leadership) undo(t task.Tasks, changes []byte) {
 	s, journal := l.s, l.journal(anySize)
-	journal.Wrote, journal.Changes = true, changes
-	to := slotlog.State{Version: journal.Version, Promised: l.term}
-	own, err := s.apply(t, changes, to, to)
+	own, err := l.store(t, &journal, changes)
 	s.mu.Lock()
 	if l.ended = true; err == nil {
 		l.window.undone = journal.Version.N

@@ -10,8 +10,9 @@ type Replacer interface {
 	Replace() *Job
 }
 
-// Try runs the transaction of a command with one key at once, if this node leads its slot and nothing has to wait. Then j waits for the quorum, and
-// the transaction can be used again. If Try returns false, nothing has happened, except that the step may have decided.
+// Try runs the transaction of a command with one key at once, if this node leads its slot and nothing has to wait. Then j
+// waits for the quorum, and the transaction can be used again. If Try returns false, nothing has happened, except that the
+// step may have decided.
 func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool {
 	s := l.slot(t.KeyAt(0).Slot)
 	if l.open.Load() >= maxOpen || !s.tryTurn() {
