@@ -273,7 +273,7 @@ func clusterKeys(c *Config) []row {
 		{name: "repair-rate", def: "32mb", kind: size{&c.RepairRate, 1 << 10, math.MaxInt64},
 			doc: "most bytes per second that this node moves to repair copies that differ"},
 		{name: "rebalance-rate", def: "32mb", kind: size{&c.RebalanceRate, 1 << 10, math.MaxInt64},
-			doc: "most bytes per second that this node receives for slots that it gains"},
+			doc: "most bytes per second that this node moves for a change of the members"},
 		{name: "tombstone-quiet", def: "60", kind: seconds(&c.TombstoneQuiet, 1, 86400),
 			doc: "time for which all members must be reachable and idle before deleted and expired keys are forgotten; " +
 				"use less than 60 only in tests, because deleted keys could return; the same on all nodes"},

@@ -33,8 +33,8 @@ type Options struct {
 
 	Logs *Logs // nil: there are only plain strings
 
-	RepairRate    int64         // bytes a second that anti-entropy may move; 0: 32 MiB
-	RebalanceRate int64         // bytes a second that this node fetches when it takes over slots; 0: 32 MiB
+	RepairRate    int64         // bytes a second that anti-entropy and copies of logs may move; 0: 32 MiB
+	RebalanceRate int64         // bytes a second that this node moves for a change of the members; 0: 32 MiB
 	Quiet         time.Duration // how long the cluster must be quiet before tombstones are removed; 0: a minute
 
 	Publish  func(channel, message []byte) // delivers a message from another member to this node's subscribers
@@ -71,6 +71,8 @@ type Node struct {
 	logs        *exact.Log // may be nil
 	gatekeeper  gatekeeper
 
+	repairLimit, rebalanceLimit *task.Limiter // shared by repair and the logs
+
 	view   *View // belongs to the goroutine that calls SetView and Adopt
 	owners atomic.Pointer[owners]
 }
@@ -91,6 +93,8 @@ func New(o Options) *Node {
 		o.Ages = o.Tasks.Now
 	}
 	n := &Node{o: o}
+	n.repairLimit = task.NewLimiter(o.Tasks, o.RepairRate)
+	n.rebalanceLimit = task.NewLimiter(o.Tasks, o.RebalanceRate)
 	n.owners.Store(new(owners))
 	n.client = remote.NewClient(o.Transport, o.Transport.NotSent)
 	others := o.Faults.peers(peers{n.client, n})
@@ -102,7 +106,7 @@ func New(o Options) *Node {
 	n.repair = repair.New(repair.Options{
 		Store: o.Store, Peers: others, N: o.N, W: o.Faults.sources(o), Sloppy: o.Sloppy,
 		Lost: o.Lost, Marks: o.Marks, Stale: stale, Status: o.Faults.status(),
-		Timeout: o.Timeout, Rate: o.RepairRate, RebalanceRate: o.RebalanceRate, Quiet: o.Quiet,
+		Timeout: o.Timeout, Limit: n.repairLimit, RebalanceLimit: n.rebalanceLimit, Quiet: o.Quiet,
 		Progress: func(repair.Progress) { n.progressed() },
 		Tasks:    o.Tasks, Ages: o.Ages, Wall: o.Wall, Random: o.Random, Log: o.Log,
 	})
@@ -127,8 +131,15 @@ func (n *Node) newLogs() *exact.Log {
 		Read: func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error) {
 			return n.coordinator.ReadPlain(t, keys, strict)
 		},
+		RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
 		Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})
+}
+
+// SetRates replaces Options.RepairRate and Options.RebalanceRate, also for the work under way.
+func (n *Node) SetRates(repair, rebalance int64) {
+	n.repairLimit.SetRate(repair)
+	n.rebalanceLimit.SetRate(rebalance)
 }
 
 // progressed reports the progress with a change of the ring.

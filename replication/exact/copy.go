@@ -34,6 +34,7 @@ type copying struct {
 	dirty  map[entryID]int // the entries that must be sent, with the sizes of their values
 	order  []entryID
 	bytes  int
+	owed   int // bytes that must still pass the limit: see pace
 }
 
 type entryID struct {
@@ -148,6 +149,9 @@ func (c *copying) bringUp() error {
 	if err := c.compare(); err != nil {
 		return err
 	}
+	if err := c.pace(c.owed); err != nil { // the last part is sent in the slot's turn, which must not wait
+		return err
+	}
 	for round := 0; ; round++ {
 		if round == runningRounds {
 			l := c.f.l
@@ -254,6 +258,9 @@ func (c *copying) sendParts() error {
 	for range c.parts() - 1 {
 		changes, err := c.export()
 		if err == nil {
+			err = c.pace(len(changes))
+		}
+		if err == nil {
 			_, err = c.ask(slotlog.Replace, changes)
 		}
 		if err != nil {
@@ -322,6 +329,11 @@ func (c *copying) compareRanges(ranges []listed) (left []listed, err error) {
 	if err != nil {
 		return nil, err
 	}
+	talk := len(body) + len(a.Body)
+	c.owed += talk
+	if err := c.pace(talk); err != nil {
+		return nil, err
+	}
 	r := slotlog.NewReader(a.Body)
 	for _, x := range ranges {
 		if r.Below(2) == 0 {
@@ -352,6 +364,7 @@ func (c *copying) differ(space uint8, own []replica.Item, names [][]byte, theirs
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	note := func(name []byte, size int) {
+		c.owed += len(name) + size
 		c.note(space, name, max(size, c.dirty[entryID{space, string(name)}]-len(name)))
 	}
 	for _, x := range own {

@@ -42,6 +42,9 @@ type Options struct {
 	Timeout   time.Duration // of a call to another member
 	ClaimLife time.Duration // how long a key without a value stays logged
 
+	// The limits of copies for owners that are behind, and for members that gain a slot. They may be nil.
+	RepairLimit, RebalanceLimit *task.Limiter
+
 	// Read reads plain records by quorum, in a task, whether or not their keys are logged. If strict is set, only current
 	// owners count.
 	Read func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error)

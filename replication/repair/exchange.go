@@ -31,7 +31,7 @@ type exchange struct {
 	r        *Repair
 	ctx      context.Context
 	with     ring.ID
-	limit    *limiter
+	limit    *task.Limiter
 	by       remote.Ring                // the ring that the member must accept
 	pullOnly bool                       // nothing is sent
 	pulled   func(records, bytes int64) // is told what was fetched; may be nil
@@ -108,7 +108,7 @@ func (x *exchange) pull(keys []engine.Key) (newer []engine.Key, err error) {
 	if x.pulled != nil {
 		x.pulled(int64(changed), int64(bytes))
 	}
-	return newer, x.limit.take(x.ctx, bytes+keyBytes(keys))
+	return newer, x.limit.Take(x.ctx, bytes+keyBytes(keys))
 }
 
 // pullEach pulls keys alone that could not be pulled together. It skips those that fail again.
@@ -133,7 +133,7 @@ func (x *exchange) pullEach(keys []engine.Key, err error) (newer []engine.Key, _
 // push sends this node's records of some keys.
 func (x *exchange) push(keys []engine.Key) error {
 	for len(keys) > 0 {
-		b, err := x.r.read(keys[:min(len(keys), batchRecords)], x.limit.batch())
+		b, err := x.r.read(keys[:min(len(keys), batchRecords)], x.limit.Burst(batchBytes))
 		if err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (x *exchange) push(keys []engine.Key) error {
 			return err
 		}
 		x.r.pushed.Add(int64(len(b.entries) - len(skipped)))
-		if err := x.limit.take(x.ctx, b.bytes); err != nil {
+		if err := x.limit.Take(x.ctx, b.bytes); err != nil {
 			return err
 		}
 	}

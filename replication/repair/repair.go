@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"math"
@@ -42,6 +43,8 @@ type Options struct {
 	Quiet         time.Duration // how long the cluster must be quiet before records are reaped; 0: a minute
 	Rate          int64         // bytes per second for anti-entropy; 0: 32 MiB
 	RebalanceRate int64         // bytes per second for slots that the next ring gives this node; 0: 32 MiB
+	// Limit and RebalanceLimit take the place of the two rates, so that others can share them. They may be nil.
+	Limit, RebalanceLimit *task.Limiter
 	// Progress is called when this node has all records of such slots. It must not wait. It may be nil.
 	Progress func(Progress)
 
@@ -55,7 +58,6 @@ type Options struct {
 const (
 	defaultTimeout = 500 * time.Millisecond
 	defaultQuiet   = time.Minute
-	defaultRate    = 32 << 20
 )
 
 // Repair runs one task for each of its loops: see the package comment.
@@ -64,8 +66,8 @@ type Repair struct {
 	process uint64 // random ID of this process
 	tick    time.Duration
 
-	entropyLimit  *limiter
-	takeoverLimit *limiter
+	entropyLimit  *task.Limiter
+	takeoverLimit *task.Limiter
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -117,9 +119,10 @@ func New(o Options) *Repair {
 	}
 	r := &Repair{
 		o: o, process: o.Random(), tick: min(o.Timeout, defaultTimeout) / 5,
-		entropyLimit: newLimiter(o.Tasks, o.Rate), takeoverLimit: newLimiter(o.Tasks, o.RebalanceRate),
-		quiet: newQuiet(o.Quiet, min(2*o.Timeout, o.Quiet/2), o.Tasks.Now()),
-		hints: newHints(), candidates: newCandidates(o.Quiet, maxCandidates),
+		entropyLimit:  cmp.Or(o.Limit, task.NewLimiter(o.Tasks, o.Rate)),
+		takeoverLimit: cmp.Or(o.RebalanceLimit, task.NewLimiter(o.Tasks, o.RebalanceRate)),
+		quiet:         newQuiet(o.Quiet, min(2*o.Timeout, o.Quiet/2), o.Tasks.Now()),
+		hints:         newHints(), candidates: newCandidates(o.Quiet, maxCandidates),
 		suspicions: map[ring.ID]uint64{}, contact: map[ring.ID]record.HLC{}, fetchSizes: map[ring.ID]int{},
 		requested: map[context.Context]context.CancelFunc{}, lastReaping: map[uint16]time.Duration{},
 	}

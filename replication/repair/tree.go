@@ -63,7 +63,7 @@ func (x *exchange) digestsUnlike(slots []uint16, own []uint64) ([]uint64, error)
 			apart = append(apart, g...)
 		}
 	}
-	if err := x.limit.take(x.ctx, 64+8*n); err != nil {
+	if err := x.limit.Take(x.ctx, 64+8*n); err != nil {
 		return nil, err
 	}
 	for len(apart) > 0 {
@@ -76,7 +76,7 @@ func (x *exchange) digestsUnlike(slots []uint16, own []uint64) ([]uint64, error)
 		for i, slot := range part {
 			all[slot] = got[i]
 		}
-		if err := x.limit.take(x.ctx, 64+10*len(part)); err != nil {
+		if err := x.limit.Take(x.ctx, 64+10*len(part)); err != nil {
 			return nil, err
 		}
 	}
@@ -161,7 +161,7 @@ func (c *comparison) divide(parts []replica.Part) (apart []replica.Part, n int, 
 			}
 		}
 	}
-	return apart, n, x.limit.take(x.ctx, 64+2*len(parts)+8*replica.Fan*len(theirs.Sums))
+	return apart, n, x.limit.Take(x.ctx, 64+2*len(parts)+8*replica.Fan*len(theirs.Sums))
 }
 
 // list makes parts equal by listing their records. It lists neighbouring parts together.
@@ -199,7 +199,7 @@ func (x *exchange) listed(slot uint16, from, end uint64) error {
 		if x.pullOnly && len(b) == len(theirs.list) {
 			more = theirs.more // what this node has beyond that does not matter
 		}
-		if err := x.limit.take(x.ctx, 64+listedBytes(b)); err != nil {
+		if err := x.limit.Take(x.ctx, 64+listedBytes(b)); err != nil {
 			return err
 		}
 		if err := x.settle(compare(a, b)); err != nil {
