@@ -140,8 +140,8 @@ func (a *applier) read(w *Sent) (mode engine.Mode, size int, _ error) {
 		return mode, size, r.End()
 	}
 	a.eng.Keys = append(a.eng.Keys, versionKey(w.Slot))
-	// A promise that follows from the version needs no entry.
-	if w.From.Incomplete != w.To.Incomplete || w.To.Promised != w.To.Version.Term || w.To.Promised == 0 {
+	// A promise that follows from the version needs no entry. From may be incomplete in memory only.
+	if w.From.Incomplete || w.To.Incomplete || w.To.Promised != w.To.Version.Term || w.To.Promised == 0 {
 		a.eng.Keys = append(a.eng.Keys, promiseKey(w.Slot))
 	}
 	return mode, size, r.End()

@@ -97,3 +97,22 @@ func TestCountsOfARejectedWrite(t *testing.T) {
 		t.Errorf("%d claims are counted, want 1", l.Claims())
 	}
 }
+
+// TestHalfACopyIsStoredAsIncomplete covers an owner that has found itself incomplete without storing that.
+func TestHalfACopyIsStoredAsIncomplete(t *testing.T) {
+	b := newRig(t, true)
+	defer b.end()
+	l := b.OpenLogged(time.Minute)
+	complete := slotlog.State{Version: slotlog.Version{Term: 5, N: 1}, Promised: 5}
+	half := complete
+	half.Incomplete = true
+	part := slotlog.AppendChange(nil, loggedSpace, []byte("k"), new([16]byte), nil, nil, []byte("v"))
+	for _, step := range []struct{ from, to slotlog.State }{{slotlog.State{}, complete}, {half, half}, {half, complete}} {
+		l.Apply(&Sent{Changes: part, From: step.from, To: step.to, Done: new(results)})
+		var stored slotlog.State
+		l.State(0, func(s slotlog.State, _ error) { stored = s })
+		if stored != step.to {
+			t.Errorf("after a write from %+v the stored state is %+v, want %+v", step.from, stored, step.to)
+		}
+	}
+}
