@@ -34,7 +34,7 @@ func (n *Node) Lost() bool { return n.repair.Lost() || n.logs != nil && n.logs.L
 // Progress reports how far this node is with a change of the ring.
 func (n *Node) Progress() repair.Progress {
 	p := n.repair.Progress()
-	if p.Of > 0 && n.logs != nil && !n.logs.Arrived(p.Ring) {
+	if n.logs != nil && !n.logs.Arrived(p.Ring) {
 		p.Equal = 0
 	}
 	return p

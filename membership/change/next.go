@@ -10,7 +10,7 @@ import (
 // about the members. facts must be sorted by ID. Two stewards that know different facts may
 // propose different decisions, but the members agree on one.
 //
-// A change under way ends when all members that gain slots hold them, or is reverted. Otherwise,
+// A change under way ends when the owners in its target hold their slots, or is reverted. Otherwise,
 // once the former ring is no longer needed, the next change begins. The first of these that applies
 // is chosen: replace a member that is down; remove all forgotten members at once, because none of
 // them can take over slots from another; let one member join; let one member leave.
@@ -24,7 +24,7 @@ func (x *Rings) Next(r, w int, facts []Fact) (Decision, bool) {
 		return next, true
 	case d.Target != nil:
 		next.Current, next.Former, next.Gone = d.Target, d.Current, d.Gone
-		return next, x.gainersReady(facts)
+		return next, x.targetReady(facts)
 	case x.FormerNeeded(r, w, facts):
 		return Decision{}, false
 	}
@@ -32,9 +32,20 @@ func (x *Rings) Next(r, w int, facts []Fact) (Decision, bool) {
 	return next, next.Target != nil
 }
 
-// gainersReady reports whether all members that gain slots hold the data of these slots.
-func (x *Rings) gainersReady(facts []Fact) bool {
-	return !slices.ContainsFunc(x.Gaining, func(id ring.ID) bool {
+// targetReady reports whether the members of the target ring hold the data of their slots.
+//
+// If the slots lose a copy, no member gains any. The change then waits for all that remain, because one of them may lack
+// writes that only the others have.
+func (x *Rings) targetReady(facts []Fact) bool {
+	awaited := x.Gaining
+	d := x.Decision
+	if len(d.Target) < min(len(d.Current), x.Copies) {
+		awaited = nil
+		for _, m := range d.Target {
+			awaited = append(awaited, m.ID)
+		}
+	}
+	return !slices.ContainsFunc(awaited, func(id ring.ID) bool {
 		f, _ := factOf(facts, id)
 		return f.Equal != x.Decision.Number
 	})

@@ -215,7 +215,7 @@ type todo struct {
 	needs   []need
 	foreign []uint16 // slots that this node has a state of, and does not own
 	behind  bool     // this node lacks writes, or may have lost some
-	awaited bool     // the change of the ring must wait for a slot that this node gains
+	awaited bool     // the change of the ring must wait for a slot that this node gains, or that loses a copy
 }
 
 // judge goes through all slots. The first report is this node's. Most slots have the owners and the states of the one
@@ -225,12 +225,13 @@ func (x *surveyor) judge(v *View, reports []*report) (t todo) {
 	var owning []*report
 	var voters slotlog.Voters
 	var f slotlog.Finding
-	var owns, gains bool
+	var owns, gains, shrinks bool
 	for n := range uint16(engine.Slots) {
 		next := x.l.owners(v, n)
 		changed := n == 0 || !sameList(next.First, owners.First) || !sameList(next.Second, owners.Second)
 		if changed {
 			owners, owns, gains = next, next.Has(v.Self), !slices.Contains(next.First, v.Self)
+			shrinks = len(next.Second) < len(next.First) && slices.Contains(next.Second, v.Self)
 			owning = slices.DeleteFunc(slices.Clone(reports), func(r *report) bool { return r.id != v.Self && !next.Has(r.id) })
 			voters = make(slotlog.Voters, len(owning))
 		}
@@ -244,7 +245,7 @@ func (x *surveyor) judge(v *View, reports []*report) (t todo) {
 		}
 		switch state := voters[0].State; {
 		case owns:
-			x.judgeSlot(v, n, state, f, gains, &t)
+			x.judgeSlot(v, n, state, f, gains, shrinks, &t)
 		case state != (slotlog.State{}) && v.Settled:
 			t.foreign = append(t.foreign, n)
 		}
@@ -255,14 +256,15 @@ func (x *surveyor) judge(v *View, reports []*report) (t todo) {
 // sameList reports whether two lists are the same in memory.
 func sameList(a, b []ring.ID) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
-// judgeSlot notes what a finding calls for. gains says that this node owns the slot only in the second ring.
-func (x *surveyor) judgeSlot(v *View, n uint16, state slotlog.State, f slotlog.Finding, gains bool, t *todo) {
+// judgeSlot notes what a finding calls for. gains says that this node owns the slot only in the second ring, and
+// shrinks that it stays an owner of a slot that loses a copy.
+func (x *surveyor) judgeSlot(v *View, n uint16, state slotlog.State, f slotlog.Finding, gains, shrinks bool, t *todo) {
 	l := x.l
 	if f.Unused && state.Lost {
 		l.lost.Remove(n)
 	}
 	x.arrived[n] = x.arrived[n] || f.Arrived
-	awaited, renew := gains && !x.arrived[n], f.Renew && state.Lost
+	awaited, renew := (gains || shrinks) && !x.arrived[n], f.Renew && state.Lost
 	inUse := (f.Lead || f.Behind) && l.hasChanged(n, state) // its leader will notice
 	behind := f.Behind && !inUse && !gains
 	t.awaited, t.behind = t.awaited || awaited, t.behind || behind || state.Lost && !f.Unused
