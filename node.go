@@ -25,6 +25,7 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 	"github.com/rldb/rldb/system"
+	"github.com/rldb/rldb/uring"
 )
 
 // node is a running rldb: its parts, in the order in which data flows.
@@ -49,6 +50,9 @@ type node struct {
 
 // start makes a node and opens its ports. SHUTDOWN calls shutdown.
 func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown func()) (*node, error) {
+	if !cfg.IOUring {
+		uring.Disable()
+	}
 	if err := fitClients(cfg, log); err != nil {
 		return nil, err
 	}

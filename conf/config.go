@@ -20,6 +20,7 @@ type Config struct {
 	MaxClients     int           // most connections at once
 	IOGather       int           // µs
 	IOThreads      int           // connection loops; 0 suits the machine
+	IOUring        bool          // io_uring may be used
 
 	ProtectedMode bool   // without a password, reject clients from other machines
 	Requirepass   Secret // password for AUTH; "" for none

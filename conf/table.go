@@ -113,6 +113,8 @@ func networkKeys(c *Config) []row {
 			doc: "connection loops, each with a goroutine; 0 for one per core, at most 8"},
 		{name: "io-gather-us", def: "150", live: true, kind: number[int]{&c.IOGather, 1, 0, 1000},
 			doc: "longest pause, in microseconds, in which the requests of many busy clients gather; 0 for none"},
+		{name: "io-uring", def: "yes", kind: yesNo{&c.IOUring},
+			doc: "use Linux's io_uring where the system has it; with no, the node makes none of its system calls"},
 	}
 }
 

@@ -12,15 +12,14 @@ import (
 // the load, a goroutine measures the load ten times a second and decides how many runners serve.
 // With n of them, loop i belongs to runner i modulo n.
 type crew struct {
-	loops      []*loop
-	runners    []*runner
-	active     atomic.Int64  // number of runners that serve
-	neighbours atomic.Int64  // number of guests that come from this machine
-	traffic    func() int64  // returns the bytes received and sent since the start
-	began      time.Duration // as returned by sinceStart
-	stop       chan struct{}
-	measuring  sync.WaitGroup // waits for the goroutine that measures the load
-	wg         sync.WaitGroup // waits for the runners
+	loops     []*loop
+	runners   []*runner
+	active    atomic.Int64  // number of runners that serve
+	traffic   func() int64  // returns the bytes received and sent since the start
+	began     time.Duration // as returned by sinceStart
+	stop      chan struct{}
+	measuring sync.WaitGroup // waits for the goroutine that measures the load
+	wg        sync.WaitGroup // waits for the runners
 }
 
 // newCrew starts n loops. With adapt, one runner serves them at first.
@@ -93,26 +92,22 @@ func (c *crew) work() (rounds int64, busy time.Duration) {
 	return rounds, busy
 }
 
-// adapt adapts the number of serving runners, and the policy of the threads, to the load.
+// adapt adapts the number of serving runners to the load.
 func (c *crew) adapt() {
 	tick := time.NewTicker(spreadWindow)
 	defer tick.Stop()
 	p := spreading{most: len(c.runners), active: 1}
 	m := newMeter(c.runners, c.traffic)
-	var crowd crowding
-	var policy batchPolicy
-	defer policy.set(false)
 	for {
 		select {
 		case <-c.stop:
 			return
 		case <-tick.C:
 			before := p.active
-			u := m.window(before)
-			if n := p.next(u); n != before {
+			n := p.next(m.window(before))
+			if n != before {
 				c.assign(n)
 			}
-			policy.set(crowd.next(u, c.neighbours.Load() > 0 && c.loops[0].srv.Limits().Gather > 0))
 		}
 	}
 }

@@ -16,7 +16,6 @@ type Carried struct {
 	socket
 	l         *loop
 	g         Guest
-	neighbour bool        // it comes from this machine
 	soon      atomic.Bool // a call of Flush is due
 	readBytes int         // number of bytes that Read has returned in this round
 	out       []byte      // written, and not sent yet
@@ -44,11 +43,8 @@ func (s *Server) Carry(nc net.Conn, g Guest) *Carried {
 	if fd < 0 {
 		return nil
 	}
-	c := &Carried{l: l, g: g, socket: socket{fd: fd, events: unix.EPOLLIN}, neighbour: isLocal(nc.RemoteAddr())}
-	if nc.Close(); c.neighbour {
-		s.crew.neighbours.Add(1)
-	}
-	return c
+	nc.Close()
+	return &Carried{l: l, g: g, socket: socket{fd: fd, events: unix.EPOLLIN}}
 }
 
 // Begin starts the calls to the guest. It must be called exactly once.
@@ -144,9 +140,6 @@ func (c *Carried) end(err error) {
 	c.mu.Unlock()
 	if closed {
 		return
-	}
-	if c.neighbour {
-		c.l.srv.crew.neighbours.Add(-1)
 	}
 	c.g.Gone(err)
 }

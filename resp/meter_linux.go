@@ -16,8 +16,6 @@ type meter struct {
 	cpu     int64   // CPU time of the process at that moment, ns
 	idle    int64   // idle time of the machine at that moment, ns; -1 if not known
 
-	rounds, requests int64 // of all runners at that moment
-
 	traffic func() int64 // returns the bytes received and sent since the start
 	bytes   int64        // its value at that moment
 }
@@ -33,16 +31,14 @@ func (m *meter) window(active int) usage {
 	now := int64(sinceStart())
 	span := float64(max(now-m.at, 1))
 	m.at = now
-	u := usage{rounds: -m.rounds, requests: -m.requests}
+	var u usage
 	for i, r := range m.runners {
 		slept := r.sleptUntil(now)
 		if i < active {
 			u.busiest = max(u.busiest, 1-float64(slept-m.slept[i])/span)
 		}
 		m.slept[i] = slept
-		u.rounds, u.requests = u.rounds+r.rounds.Load(), u.requests+r.asked.Load()
 	}
-	m.rounds, m.requests = m.rounds+u.rounds, m.requests+u.requests
 	bytes := m.traffic()
 	u.work = float64(bytes-m.bytes) / span * float64(time.Second)
 	m.bytes = bytes

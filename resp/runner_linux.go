@@ -30,7 +30,6 @@ type runner struct {
 	began   time.Duration // start of the last round, if it has served a request; otherwise 0
 
 	rounds atomic.Int64 // number of rounds since the start
-	asked  atomic.Int64 // number of clients' requests in them; a pipeline is one
 	slept  atomic.Int64 // total time asleep before since, in ns
 	since  atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
 
@@ -139,7 +138,6 @@ func (r *runner) handle(n int) {
 			r.pollNested(l, now)
 		}
 	}
-	r.asked.Add(int64(len(r.turns)))
 	r.batch.receive(r.guests, r.turns)
 	for _, c := range r.guests {
 		c.event()

@@ -17,8 +17,6 @@ type usage struct {
 	cpu     float64 // number of cores that this process used
 	idle    float64 // number of cores that were idle on this machine
 	work    float64 // bytes received and sent per second
-
-	rounds, requests int64 // of all runners
 }
 
 const (

@@ -3,5 +3,5 @@
 //
 // The package must not know what the bytes mean. Invariant: no call is under way when Run returns.
 //
-// On other systems the package is empty.
+// On other systems the package has no queues.
 package uring

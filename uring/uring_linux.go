@@ -63,8 +63,12 @@ const (
 	queueOffset = 0x10000000 // IORING_OFF_SQES
 )
 
-// New returns a queue for up to n calls, or nil if the system has none. Many containers forbid io_uring.
+// New returns a queue for up to n calls, or nil if the system has none or Disable was called. Many containers forbid
+// io_uring.
 func New(n int) *Queue {
+	if disabled.Load() {
+		return nil
+	}
 	var p params
 	fd, _, errno := unix.Syscall(unix.SYS_IO_URING_SETUP, uintptr(n), uintptr(unsafe.Pointer(&p)), 0)
 	if errno != 0 {
