@@ -167,11 +167,11 @@ func (n *Node) Start(e Entry) error {
 			Dir: n.o.Dir, Name: n.o.Name, Secret: n.o.Secret, Quorum: n.o.Quorum, CallTimeout: n.o.Timeout,
 			Join: n.o.Join, Self: e.Self, MoreBinds: e.MoreHosts,
 			GossipBind: net.JoinHostPort(e.GossipHost, strconv.Itoa(e.GossipPort)),
-			Call:       n.greet,
-			Empty:      func() bool { return n.o.Store.Keys() == 0 },
-			Settled:    func() bool { return n.replication.Status().Repair.Foreign == 0 },
-			Check:      func(id ring.ID) { n.pool.Check(peer.ID(id)) },
-			Log:        n.log,
+			Call:       n.greet, CallsWithTLS: n.o.ClientTLS != nil,
+			Empty:   func() bool { return n.o.Store.Keys() == 0 },
+			Settled: func() bool { return n.replication.Status().Repair.Foreign == 0 },
+			Check:   func(id ring.ID) { n.pool.Check(peer.ID(id)) },
+			Log:     n.log,
 		})
 		return err
 	})

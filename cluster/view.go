@@ -142,7 +142,7 @@ func replicationView(v *membership.View) *replication.View {
 func (n *Node) topology(v *membership.View) *command.Topology {
 	o := command.TopologyOptions{
 		Epoch: v.Epoch, Name: v.Name, Self: command.Member{ID: v.Self.String()}, Owns: n.replication.Owns(), Short: v.Short(),
-		Seeking: v.Cluster.IsZero() && !v.Parted && len(n.o.Join) > 0,
+		Seeking: v.Cluster.IsZero() && !v.Parted && len(n.o.Join) > 0, Waiting: whyWaiting(v),
 	}
 	if !v.Cluster.IsZero() {
 		o.Cluster = v.Cluster.String()

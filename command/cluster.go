@@ -77,6 +77,8 @@ func clusterChangeRows() []row {
 			"ip port:integer [cluster-bus-port:integer]"),
 		change("leave", -2, ours, cmdClusterLeave, "7.0.0", "Makes this node leave the cluster.", "[FORCE]"),
 		change("forget", 3, 0, cmdClusterForget, "3.0.0", "Removes a dead member.", "node-id"),
+		change("recover", -2, ours, cmdClusterRecover, "7.0.0",
+			"Shows what may be lost if the cluster goes on without a majority of its members. With FORCE it does so.", "[FORCE]"),
 		change("greet", -2, ours, cmdClusterGreet, "7.0.0",
 			"Returns information about this node to a node that wants to join. Only nodes use it.", "[word...]"),
 		change("repair", -2, ours, cmdClusterRepair, "7.0.0",

@@ -122,6 +122,8 @@ func (c *call) routeSlot(slot uint16) string {
 func (c *call) elsewhere(slot uint16) string {
 	m := c.view.primaryOf(slot)
 	switch {
+	case m == nil && c.view.Waiting != "":
+		return errUnserved + ": " + c.view.Waiting
 	case m == nil:
 		return errUnserved
 	case c.bounced(slot):

@@ -107,6 +107,8 @@ type TopologyOptions struct {
 	// Seeking says that this node is not in a cluster yet but is looking for one. Commands on keys
 	// wait a moment for this.
 	Seeking bool
+	// Waiting says why this node is in no cluster, and what the operator can do. It may be empty.
+	Waiting string
 	// Primary returns the index in Members of the member at which a slot is advertised, or -1 if
 	// there is none.
 	Primary func(slot uint16) int

@@ -158,7 +158,7 @@ func TestGreetingsAreReadBack(t *testing.T) {
 	}
 	g := greeting{
 		version: "v", name: "n", cluster: ring.NewID(), node: ring.NewID(), vote: ring.NewID(),
-		Quorum: Quorum{3, 2, 1, true}, timeout: 7, members: 9, peer: "p", gossip: "g", refuses: "r",
+		Quorum: Quorum{3, 2, 1, true}, timeout: 7, members: 9, peer: "p", gossip: "g", refuses: "r", met: ring.NewID(),
 	}
 	g.proof = g.prove("secret", a)
 	var got greeting

@@ -14,7 +14,7 @@ func compute(s snapshot, q Quorum, cut isolation, last *View) *View {
 	d := s.state.decision
 	rings := change.Compute(d, q.N, last.rings)
 	v := &View{
-		Epoch: s.state.epoch, Cluster: s.cluster, Name: s.name, Self: s.self, Parted: s.parted,
+		Epoch: s.state.epoch, Cluster: s.cluster, Name: s.name, Self: s.self, Parted: s.parted, Met: s.met,
 		Decision: d.Number, Followed: true, Gone: d.Gone,
 		Ring: rings.Current, Second: rings.Target, Moving: rings.Target != nil,
 		Quorum: q, rings: rings, replaced: make(chan struct{}),

@@ -39,7 +39,8 @@ type core struct {
 	leaving bool      // the others are being told that this node leaves
 	leaveAt time.Time // when they were last told
 
-	forming forming
+	forming    forming
+	noMajority bool // the log says that too few members answer
 
 	rev      uint64 // grows with each change that a view depends on
 	renewed  uint64 // rev of the current view
@@ -81,6 +82,8 @@ type (
 	check struct{ id ring.ID }
 	// greet greets the node at a client address.
 	greet struct{ addr string }
+	// remind greets the client address of a member that does not answer.
+	remind struct{ member Info }
 	// autoJoin joins the cluster of a node of the join list.
 	autoJoin struct{ addr string }
 	// restartGossip restarts gossip in the cluster of the snapshot, if there is one.
@@ -113,8 +116,8 @@ func newCore(o Options, saved snapshot, now time.Time) *core {
 		c.learned()
 		c.emit(restartGossip{})
 	case c.snap.parted:
-		c.warn("this node has left its cluster; it joins one again only by CLUSTER JOIN")
-	case len(o.Join) == 0:
+		c.warn("this node has left its cluster; it joins one again only by CLUSTER JOIN", "data", keptData)
+	case len(o.Join) == 0 && c.snap.met.IsZero():
 		c.found("there is no join list")
 	}
 	c.settle()
@@ -232,6 +235,8 @@ func (c *core) tick(now time.Time) {
 		c.steward()
 		c.depart(now)
 		c.seek(now)
+		c.remind(now)
+		c.reportMajority()
 	}
 	c.settle()
 }

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -53,6 +54,11 @@ func (c *core) learned() {
 			c.set(m.ID, e)
 		}
 	}
+	// The others have not fetched what a member held that was taken for gone. If it has returned, it
+	// must leave with its data. As a member without slots it would drop that.
+	if slices.Contains(d.Gone, c.snap.self) && !d.Holds(c.snap.self) && c.pending == nil {
+		c.part("it was forgotten or replaced while it was away")
+	}
 }
 
 // inRing reports whether a member is in the current ring, or in one that writes need too.
@@ -68,44 +74,50 @@ func (c *core) steward() {
 		return
 	}
 	c.dismiss()
+	facts := c.snap.state.facts(c.view)
+	electors := change.ElectorsOf(c.snap.state.decision, facts)
+	c.party.Reconsider(electors)
 	if c.party.Busy() {
 		return
 	}
-	facts := c.snap.state.facts(c.view)
 	c.reportHindered(facts)
 	if next, ok := c.view.rings.Next(c.o.R, c.o.W, facts); ok {
-		c.party.Propose(next, change.ElectorsOf(c.snap.state.decision, facts))
+		c.party.Propose(next, electors)
 	}
 }
 
 // steward returns the first member by ID that can propose decisions, or the zero ID. A draining
 // member is mostly about to stop, so it is the steward only if all members drain: members whose
-// disks are all full must still be able to take in a new one.
-func (v *View) steward() (draining ring.ID) {
+// disks are all full must still be able to take in a new one. A leaving member is the steward only
+// if no active one is left.
+func (v *View) steward() ring.ID {
+	var draining, leaving ring.ID
 	for _, m := range v.Members {
 		switch {
-		case m.Status != Active || m.Health == Down:
-		case !m.Draining:
+		case m.Status == Joining || m.Health == Down:
+		case m.Status == Leaving:
+			leaving = cmp.Or(leaving, m.ID)
+		case m.Draining:
+			draining = cmp.Or(draining, m.ID)
+		default:
 			return m.ID
-		case draining.IsZero():
-			draining = m.ID
 		}
 	}
-	return draining
+	return cmp.Or(draining, leaving)
 }
 
-// dismiss removes members that are down and in no ring, if they were forgotten or another member
-// has their address.
+// dismiss removes members that are in no ring, if they were forgotten or taken for gone, or if they
+// are down and another member has their address.
 func (c *core) dismiss() {
 	var gone []ring.ID
 	for _, m := range c.view.Members {
-		if m.Health != Down || c.inRing(m.ID) {
+		if c.inRing(m.ID) {
 			continue
 		}
-		replaced := slices.ContainsFunc(c.view.Members, func(other Member) bool {
+		replaced := m.Health == Down && slices.ContainsFunc(c.view.Members, func(other Member) bool {
 			return other.ID != m.ID && other.Peer == m.Peer && other.Health != Down
 		})
-		if m.Forgotten || replaced {
+		if m.Forgotten || replaced || slices.Contains(c.view.Gone, m.ID) {
 			gone = append(gone, m.ID)
 			c.set(m.ID, entry{status: Left})
 		}

@@ -1,6 +1,8 @@
 package membership
 
 import (
+	"crypto/hmac"
+	"errors"
 	"slices"
 	"time"
 
@@ -21,6 +23,11 @@ import (
 // One case remains: if no other node can ask the founder for voteHold, the others may form a second
 // cluster. The founder is alone in its cluster then, and joins theirs when it finds it, unless it
 // holds keys.
+//
+// Empty nodes must not take the place of a cluster whose majority has lost its disks. So a node that
+// has met a cluster neither votes nor forms one, and neither does a node that hears of that. If an
+// address of the list does not answer, the candidate waits voteHold for it, because a member may be
+// there. Members also greet the addresses of those that they miss: see remind.
 type forming struct {
 	list    []string
 	answers map[string]answer // by address: the newest
@@ -31,6 +38,10 @@ type forming struct {
 	toldAt  time.Time // when the candidate last learned of the vote
 	joining bool
 	logged  map[string]string // by address: the last error, which is logged once
+
+	remindAt time.Time // when the missing members were last greeted
+	metAt    time.Time // when this process met a cluster
+	waits    bool      // the log says that this node waits for that cluster
 }
 
 type answer struct {
@@ -60,6 +71,7 @@ func (c *core) seek(now time.Time) {
 	if c.snap.cluster.IsZero() && len(f.list) > 0 {
 		c.elect(now)
 	}
+	c.reportWaiting(now)
 }
 
 // greeted is the step for the answer of an address of the join list. If there is none, err is the
@@ -75,11 +87,14 @@ func (c *core) greeted(asked, now time.Time, addr string, g greeting, a ask, err
 		c.logOnce(addr, "a node of the join list is not there yet, or cannot be joined", err)
 		return
 	}
-	delete(f.logged, addr)
+	if g.cluster.IsZero() || g.cluster == c.snap.cluster {
+		delete(f.logged, addr)
+	}
 	if a.node != c.snap.self {
 		return // this node has a new ID since
 	}
 	f.answers[addr] = answer{asked, g}
+	c.meet(g.cluster)
 	switch {
 	case g.cluster.IsZero():
 	case g.cluster == c.snap.cluster && g.node != c.snap.self:
@@ -87,12 +102,61 @@ func (c *core) greeted(asked, now time.Time, addr string, g greeting, a ask, err
 	case g.cluster != c.snap.cluster && !f.joining && c.mayFollow(g):
 		f.joining = true
 		c.emit(autoJoin{addr})
-		return
+	case g.cluster != c.snap.cluster && len(c.others()) > 0:
+		c.logOnce(addr, "a node of the join list is in another cluster, and serves other data", errors.New(g.cluster.String()))
 	}
 	if c.snap.cluster.IsZero() {
 		c.elect(now)
 	}
 	c.settle()
+}
+
+// WayOut tells an operator how a node that has met a cluster becomes a member.
+const WayOut = "if that cluster has lost its majority for good, send CLUSTER RECOVER to a member that is left; " +
+	"if no member is in this node's join list, send this node CLUSTER JOIN"
+
+// meet notes that a cluster exists, if this node is looking for one. cluster may be zero.
+func (c *core) meet(cluster ring.ID) {
+	if cluster.IsZero() || !c.snap.cluster.IsZero() || c.snap.parted || !c.snap.met.IsZero() {
+		return
+	}
+	c.snap.met = cluster
+	c.forming.vote = ring.ID{}
+	c.forming.metAt = c.tickAt
+	c.touch()
+}
+
+// reportWaiting logs once that this node has met a cluster, and is still no member of it.
+func (c *core) reportWaiting(now time.Time) {
+	f := &c.forming
+	if c.snap.met.IsZero() || f.waits || now.Sub(f.metAt) < c.o.timing.greetTimeout {
+		return
+	}
+	f.waits = true
+	c.warn("this node has met a cluster, so it forms no other one, and serves nothing until it is a member",
+		"cluster", c.snap.met, "next", WayOut+"; to begin again without that cluster, stop all nodes and empty their directories")
+}
+
+// remind greets the client addresses of the members that do not answer. An empty node that has
+// taken such an address so learns of this cluster, even if its join list has no member.
+func (c *core) remind(now time.Time) {
+	if now.Sub(c.forming.remindAt) < c.o.timing.greet {
+		return
+	}
+	c.forming.remindAt = now
+	for _, r := range c.me().reports.on {
+		if c.member(r.id) {
+			c.emit(remind{c.snap.state.entries[r.id].info.Info})
+		}
+	}
+}
+
+// reminder returns the greeting of remind.
+func (c *core) reminder() ask {
+	a := c.ask()
+	a.cluster = c.snap.cluster
+	a.proof = a.prove(c.o)
+	return a
 }
 
 // logOnce logs an error of an address of the join list, unless it was the last one.
@@ -123,6 +187,9 @@ func (c *core) joinTried(addr string, err error) {
 // elect votes, and forms the cluster if a majority has voted for this node.
 func (c *core) elect(now time.Time) {
 	f := &c.forming
+	if !c.snap.met.IsZero() {
+		return
+	}
 	heard, size, lowest := 1, len(f.list)+1, c.snap.self
 	votes := 1
 	seen := map[ring.ID]bool{}
@@ -132,7 +199,10 @@ func (c *core) elect(now time.Time) {
 			size = len(f.list) // this node is in its own list
 			continue
 		}
-		if now.Sub(a.asked) >= c.o.timing.voteHold/2 || !g.cluster.IsZero() || seen[g.node] {
+		if !g.met.IsZero() {
+			return
+		}
+		if now.Sub(a.asked) >= c.o.timing.voteHold/2 || seen[g.node] {
 			continue
 		}
 		seen[g.node] = true
@@ -145,7 +215,8 @@ func (c *core) elect(now time.Time) {
 		}
 	}
 	majority := size/2 + 1
-	if f.vote == c.snap.self && votes >= majority {
+	patient := len(f.answers) < len(f.list) && now.Sub(f.votedAt) < c.o.timing.voteHold
+	if f.vote == c.snap.self && votes >= majority && !patient {
 		c.found("a majority of the join list has voted for this node")
 		return
 	}
@@ -175,12 +246,17 @@ func (c *core) free(now time.Time) bool {
 // greet answers another node that greets this one.
 func (c *core) greet(now time.Time, a ask) greeting {
 	f := &c.forming
+	if proof := a.prove(c.o); hmac.Equal(a.proof[:], proof[:]) {
+		c.meet(a.cluster)
+		c.settle()
+	}
 	g := greeting{
 		version: c.o.Self.Version, name: c.o.Name, cluster: c.snap.cluster, node: c.snap.self, Quorum: c.o.Quorum,
-		timeout: int(c.o.CallTimeout.Milliseconds()), peer: c.o.Self.Peer, gossip: c.o.Self.Gossip,
+		timeout: int(c.o.CallTimeout.Milliseconds()), peer: c.o.Self.Peer, gossip: c.o.Self.Gossip, met: c.snap.met,
 	}
 	if c.pending != nil {
 		g.cluster = c.pending.cluster // joining may fail
+		g.met = c.pending.met
 	}
 	if g.cluster.IsZero() {
 		g.vote = f.vote
@@ -201,7 +277,11 @@ func (c *core) refuses(a ask) string {
 		return "its ID has left the cluster"
 	}
 	for _, m := range c.view.Members {
-		if m.Peer == a.peer && m.ID != a.node && m.Health != Down {
+		switch {
+		case m.Peer != a.peer || m.ID == a.node:
+		case c.irreplaceable(m):
+			return ErrNoMajority.Error()
+		case m.Health != Down:
 			return "a member that is alive has the peer address " + a.peer + ": " + m.ID.String()
 		}
 	}

@@ -19,6 +19,10 @@ type ask struct {
 	peer      string  // its peer address, which must be free in the cluster
 	vote      ring.ID // the node that it wants to form the cluster; zero for none yet
 	challenge [16]byte
+
+	// Only the greetings of remind have these.
+	cluster ring.ID
+	proof   [32]byte
 }
 
 // greeting is the reply of CLUSTER GREET.
@@ -35,6 +39,7 @@ type greeting struct {
 	gossip  string
 	refuses string // why it would not accept the node that asks; "" if it would
 	proof   [32]byte
+	met     ring.ID // see snapshot.met
 }
 
 func newAsk(node ring.ID, peer string, vote ring.ID) ask {
@@ -50,6 +55,15 @@ func (g greeting) prove(secret string, a ask) [32]byte {
 	for _, id := range []ring.ID{a.node, g.node, g.cluster, g.vote} {
 		mac.Write(id[:])
 	}
+	return [32]byte(mac.Sum(nil))
+}
+
+// prove returns what shows that the node which asks has this node's cluster name and secret.
+func (a ask) prove(o Options) [32]byte {
+	mac := hmac.New(sha256.New, []byte("rldb reminder\x00"+o.Secret))
+	mac.Write(a.challenge[:])
+	mac.Write(a.cluster[:])
+	mac.Write([]byte(o.Name))
 	return [32]byte(mac.Sum(nil))
 }
 
@@ -81,15 +95,21 @@ type field struct {
 	value any
 }
 
+// optionalFields are the fields that earlier versions do not send.
+var optionalFields = []string{"member-of", "member-proof", "met"}
+
 func (a *ask) fields() []field {
-	return []field{{"node", &a.node}, {"peer", &a.peer}, {"vote", &a.vote}, {"challenge", a.challenge[:]}}
+	return []field{
+		{"node", &a.node}, {"peer", &a.peer}, {"vote", &a.vote}, {"challenge", a.challenge[:]},
+		{"member-of", &a.cluster}, {"member-proof", a.proof[:]},
+	}
 }
 
 func (g *greeting) fields() []field {
 	return []field{
 		{"version", &g.version}, {"name", &g.name}, {"cluster", &g.cluster}, {"node", &g.node}, {"vote", &g.vote},
 		{"n", &g.N}, {"r", &g.R}, {"w", &g.W}, {"sloppy", &g.Sloppy}, {"timeout", &g.timeout}, {"members", &g.members},
-		{"peer", &g.peer}, {"gossip", &g.gossip}, {"refuses", &g.refuses}, {"proof", g.proof[:]},
+		{"peer", &g.peer}, {"gossip", &g.gossip}, {"refuses", &g.refuses}, {"proof", g.proof[:]}, {"met", &g.met},
 	}
 }
 
@@ -128,7 +148,11 @@ func parseFields(list []string, fields []field) error {
 		values[pair[0]] = pair[1]
 	}
 	for _, f := range fields {
-		if text, found := values[f.name]; !found || !f.parse(text) {
+		text, found := values[f.name]
+		if !found && slices.Contains(optionalFields, f.name) {
+			continue
+		}
+		if !found || !f.parse(text) {
 			return fmt.Errorf("%w greeting: %s is missing or wrong", wire.ErrMalformed, f.name)
 		}
 	}

@@ -27,6 +27,11 @@ var (
 	ErrOnlyMember    = errors.New("this node is the only member")
 	ErrUnknownMember = errors.New("there is no such member")
 	ErrMemberAlive   = errors.New("the member is alive")
+	ErrMajorityAlive = errors.New("a majority of the members answers, so there is nothing to recover from; " +
+		"replace a dead member, or CLUSTER FORGET it")
+	ErrNoMajority = errors.New("too few members answer to change the cluster; " +
+		"if the others are lost for good, CLUSTER RECOVER at a member that is left shows how to go on")
+	ErrNoSurvivor    = errors.New("no member of the ring answers this node; send CLUSTER RECOVER to a member that is left")
 	ErrForgetsItself = errors.New("a node cannot forget itself")
 	ErrNobodyAnswers = errors.New("no other member answers")
 	ErrGoesOn        = errors.New("this node hands over its data, and leaves once that is done; " +

@@ -3,6 +3,7 @@ package membership
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rldb/rldb/ring"
@@ -114,9 +115,12 @@ func (c *core) left(told bool) {
 	c.leaving = false
 }
 
+// keptData is what the log says about the data of a node that is no member any more.
+const keptData = "what it holds stays in its directory; CLUSTER JOIN with FORCE merges that into a cluster"
+
 // part makes this node a new one, with a new ID and in no cluster.
 func (c *core) part(reason string) {
-	c.warn("this node is no member any more", "cluster", c.snap.cluster, "id", c.snap.self, "reason", reason)
+	c.warn("this node is no member any more", "cluster", c.snap.cluster, "id", c.snap.self, "reason", reason, "data", keptData)
 	c.snap = snapshot{self: ring.NewID(), name: c.snap.name, parted: true, state: newState()}
 	c.newParty()
 	c.links = map[ring.ID]*link{}
@@ -126,10 +130,11 @@ func (c *core) part(reason string) {
 }
 
 // forget removes a member that is down: at once if it is in no ring, else when the others have taken
-// over its slots as far as possible.
+// over its slots as far as possible. It fails if too few members are left to decide that.
 func (c *core) forget(id ring.ID) error {
 	e := c.snap.state.entries[id]
 	m, known := c.view.Find(id)
+	silent := c.silentMembers()
 	switch {
 	case id == c.snap.self:
 		return ErrForgetsItself
@@ -137,16 +142,19 @@ func (c *core) forget(id ring.ID) error {
 		return nil
 	case !known:
 		return ErrUnknownMember
-	case m.Health != Down:
+	case m.Health != Down && !slices.Contains(silent, id):
 		return ErrMemberAlive
-	case e.forgotten:
-		return nil
+	}
+	onlyOne := len(silent) == len(c.others()) // no other member answers
+	if c.inRing(id) && (!c.canDecide(silent, id) || onlyOne && len(silent) > 1) {
+		return ErrNoMajority
 	}
 	c.info("a member is forgotten, as this node was told to do", "id", id, "peer", m.Peer)
-	e.forgotten = true
-	if !c.inRing(id) {
-		e = entry{status: Left}
+	if !c.inRing(id) || onlyOne || m.Health != Down {
+		c.giveUp(id)
+		return nil
 	}
+	e.forgotten = true
 	c.set(id, e)
 	c.spread(id)
 	c.settle()

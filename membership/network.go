@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"strconv"
 	"sync"
 	"time"
 
@@ -163,6 +165,17 @@ func (n *Node) greetListed(addr string) {
 	}) {
 		n.core.forming.busy[addr] = false
 	}
+}
+
+// remind greets the client address of a member, and ignores the reply.
+func (n *Node) remind(member Info) {
+	port := member.Port
+	if n.o.CallsWithTLS {
+		port = member.TLSPort
+	}
+	addr := net.JoinHostPort(member.Host, strconv.Itoa(port))
+	a := n.core.reminder()
+	n.background.start("remind "+addr, func() { _, _ = n.greet(n.ctx, addr, a) })
 }
 
 // joinListed joins the cluster of an address of the join list.

@@ -166,6 +166,8 @@ func (n *Node) carryOut() {
 			n.o.Check(e.id)
 		case greet:
 			n.greetListed(e.addr)
+		case remind:
+			n.remind(e.member)
 		case autoJoin:
 			n.joinListed(e.addr)
 		case restartGossip:

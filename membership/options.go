@@ -42,6 +42,9 @@ type Options struct {
 	// they should name the problem. They wrap ErrNotRldb if the node does not know the command.
 	Call func(ctx context.Context, addr string, args []string) ([]string, error)
 
+	// CallsWithTLS says that Call needs a node's port with TLS.
+	CallsWithTLS bool
+
 	// Empty reports whether this node holds no keys. If it is nil, there are none.
 	Empty func() bool
 

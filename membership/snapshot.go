@@ -17,7 +17,8 @@ type snapshot struct {
 	self    ring.ID
 	cluster ring.ID // zero if it is in none
 	name    string
-	parted  bool // see View.Parted
+	parted  bool    // see View.Parted
+	met     ring.ID // a cluster that this node has met while it was in none; see forming
 	voter   change.Voter
 	state   state
 }
@@ -26,7 +27,8 @@ type snapshot struct {
 const fileName = "cluster.state"
 
 // magic begins the file. One character follows that says the version: 3, or 2 for entries of format
-// 2. In version 1 members had tokens, and there were no decisions.
+// 2. In version 1 members had tokens, and there were no decisions. Version 4 is 3 with met at the
+// end. It is written only if met is set, so that earlier versions can read the file of a member.
 const magic = "rldbmem"
 
 var errOld = errors.New("it was written by an earlier version of rldb and cannot be used: " +
@@ -40,17 +42,29 @@ func (s *snapshot) code(c *wire.Coder) {
 	c.Text(&s.name)
 	c.Part(s.voter.Code)
 	s.state.code(c)
+	if c.Version == 4 {
+		c.Bytes(s.met[:])
+	}
 	c.Require(!s.self.IsZero(), "no ID")
 }
 
-func (s snapshot) encode() []byte { return seal(wire.Append([]byte(magic+"3"), s.code)) }
+func (s snapshot) encode() []byte {
+	version := byte(3)
+	if !s.met.IsZero() {
+		version = 4
+	}
+	return seal(wire.Append(append([]byte(magic), '0'+version), func(c *wire.Coder) {
+		c.Version = version
+		s.code(c)
+	}))
+}
 
 func decodeSnapshot(b []byte) (s snapshot, err error) {
 	version, found := strings.CutPrefix(string(b[:min(len(b), len(magic)+1)]), magic)
 	switch {
 	case found && version == "1":
 		return s, errOld
-	case !found || version != "2" && version != "3":
+	case !found || version != "2" && version != "3" && version != "4":
 		return s, fmt.Errorf("%w: not a member map of this version", wire.ErrMalformed)
 	}
 	if b, err = unseal(b); err == nil {

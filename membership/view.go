@@ -88,6 +88,10 @@ type View struct {
 	// one since. Self is a new ID then.
 	Parted bool
 
+	// Met is a cluster that this node has met but is no member of yet, or zero. It will not form
+	// another one.
+	Met ring.ID
+
 	// Members are ascending by ID, without those that have left.
 	Members []Member
 
@@ -193,7 +197,7 @@ func (v *View) OwnSlots() (n int) {
 
 // same reports whether two views are equal, apart from their progress.
 func (v *View) same(w *View) bool {
-	return v.sameForClients(w) && v.Epoch == w.Epoch && v.Self == w.Self && v.Parted == w.Parted &&
+	return v.sameForClients(w) && v.Epoch == w.Epoch && v.Self == w.Self && v.Parted == w.Parted && v.Met == w.Met &&
 		v.Decision == w.Decision && v.Followed == w.Followed &&
 		v.Ring == w.Ring && v.Second == w.Second && v.Moving == w.Moving &&
 		slices.Equal(v.left, w.left) && slices.EqualFunc(v.Members, w.Members, func(a, b Member) bool {

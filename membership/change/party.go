@@ -1,6 +1,8 @@
 package change
 
 import (
+	"slices"
+
 	"github.com/rldb/rldb/ring"
 )
 
@@ -103,6 +105,15 @@ func (p *Party) Propose(value Decision, e Electors) {
 		return
 	}
 	p.begin()
+}
+
+// Reconsider ends the proposal under way if it has other electors than e. It could otherwise wait
+// for minutes for members that were forgotten since.
+func (p *Party) Reconsider(e Electors) {
+	if p.proposal != nil && !slices.Equal(p.proposal.electors.All(), e.All()) {
+		p.proposal = nil
+		p.failures = 0
+	}
 }
 
 // backoff returns the number of ticks between two rounds.
