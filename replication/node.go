@@ -198,6 +198,7 @@ func (n *Node) Publish(to ring.ID, channel, message []byte) {
 func (n *Node) MemberDown(id ring.ID) {
 	if n.repair.MemberDown(id); n.logs != nil {
 		n.logs.MemberDown()
+		n.logs.ContactLost(id)
 	}
 }
 

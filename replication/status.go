@@ -16,10 +16,15 @@ type Status struct {
 // Status sums up what the node has done and what is left to do.
 func (n *Node) Status() Status {
 	s := Status{Commands: n.coordinator.Counters(), Repair: n.repair.Counters()}
-	if n.logs == nil {
-		return s
+	if n.logs != nil {
+		s.Logs = n.logs.Counters()
 	}
-	if s.Logs = n.logs.Counters(); !s.Repair.CatchingUp && n.logs.Behind() {
+	o := n.owners.Load()
+	switch {
+	case s.Repair.CatchingUp:
+	case o.decision > 0 && !o.inRing():
+		s.Repair.CatchingUp, s.Repair.Reason = true, "it is not in the ring, and gets its slots first"
+	case n.logs != nil && n.logs.Behind():
 		s.Repair.CatchingUp, s.Repair.Reason = true, "it lacks writes of the logs of some slots"
 	}
 	return s

@@ -50,6 +50,8 @@ func (s *slot) elect(t task.Tasks, v *View) error {
 	switch {
 	case !ok || voters[0].Promised != own.Promised || l.view.Load().Decision != v.Decision || !l.ready.Load():
 		err = errRetry // the promise to another candidate ends this one's candidacy
+	case s.backsOutFor(newestComplete(voters)):
+		err = errRetry
 	case leader != v.Self:
 		s.goVia(leader, true)
 		s.whole = false
@@ -66,9 +68,12 @@ func (s *slot) elect(t task.Tasks, v *View) error {
 func (s *slot) canvass(t task.Tasks, v *View, o *slotlog.Owners, term slotlog.Term, own slotlog.State, all bool) (
 	slotlog.Voters, error) {
 	calls, ids := task.NewCalls[*ballot](t), o.All()
+	s.mu.Lock()
+	offered := s.offered()
+	s.mu.Unlock()
 	for i, life := range s.l.livesOf(ids) {
 		if id := ids[i]; id != v.Self && s.l.up(v, id) {
-			r := slotlog.Request{Kind: slotlog.Promise, Slot: s.n, Term: term, Number: life}
+			r := slotlog.Request{Kind: slotlog.Promise, Slot: s.n, Term: term, Number: life, Before: offered}
 			calls.Start(func(done func(*ballot)) {
 				s.l.ask(id, &r, func(a slotlog.Answer, err error) { done(&ballot{id, a, err}) })
 			})
@@ -82,6 +87,11 @@ func (s *slot) canvass(t task.Tasks, v *View, o *slotlog.Owners, term slotlog.Te
 		case ok && (!all || calls.Open() == 0):
 			return voters, nil
 		case calls.Open() == 0:
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			if voters.Quorum(o) && s.backsOutFor(newestComplete(voters)) {
+				return nil, errRetry
+			}
 			return nil, failure
 		}
 		switch b := calls.Next(); {

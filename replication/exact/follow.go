@@ -154,6 +154,8 @@ func (x *item) judge() (stores bool) {
 		status = slotlog.Failed
 	case status == slotlog.Accepted && r.Kind > slotlog.Begin && (r.Number != s.copy || r.Term != from.Promised):
 		status = slotlog.Behind // it belongs to an earlier copy
+	case status == slotlog.Accepted && r.Kind == slotlog.Promise && s.backsOutFor(r.Before):
+		status = slotlog.Failed
 	}
 	if status != slotlog.Refused && status != slotlog.Failed && s.lead != nil {
 		s.lead.ended = true
@@ -173,9 +175,22 @@ func (x *item) judge() (stores bool) {
 	default:
 		w := &x.sent
 		w.Slot, w.Changes, w.From, w.To, w.Done = s.n, r.Body, from, to, x
-		return true
+		if r.Kind != slotlog.Replace {
+			return true
+		}
+		l.goTask(x.replace)
 	}
 	return false
+}
+
+// replace is the task that stores a part of a copy.
+func (x *item) replace(t task.Tasks) {
+	err := x.s.saveReplaced(t, x.sent.From, x.sent.Changes)
+	if err != nil {
+		x.Applied(replica.Applied{Err: err})
+		return
+	}
+	x.s.l.logged.Apply(&x.sent)
 }
 
 // decision returns the decision on the ring below which this node promises nothing.
@@ -237,6 +252,7 @@ func (s *slot) accept(r *slotlog.Request) {
 		}
 	case slotlog.Begin:
 		s.copy = r.Number
+		s.backout = min(s.backout, canBackOut)
 	case slotlog.Append:
 		s.remember(r)
 		s.copy, s.behind = 0, s.behind && r.Version.Term != r.Term
@@ -246,6 +262,7 @@ func (s *slot) accept(r *slotlog.Request) {
 		s.forget(-1)
 	case slotlog.Finish:
 		s.forget(-1)
+		s.discardLater()
 		s.copy, s.behind = 0, false
 	}
 }

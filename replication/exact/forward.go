@@ -88,9 +88,12 @@ func errorOf(words [][]byte) error {
 
 // forward returns what sends the first waiting jobs to another owner.
 func (s *slot) forward(to ring.ID) turn {
+	if s.own.head.op == opLevel {
+		return s.forwardLevel(to, s.own.pop())
+	}
 	s.forwarding = true
 	var jobs []*Job
-	for s.own.head != nil && len(jobs) < batchJobs {
+	for s.own.head != nil && s.own.head.op != opLevel && len(jobs) < batchJobs {
 		jobs = append(jobs, s.own.pop())
 	}
 	return turnFunc(func() {
@@ -103,6 +106,25 @@ func (s *slot) forward(to ring.ID) turn {
 			}
 		})
 	})
+}
+
+// forwardLevel returns what sends a job of opLevel by itself. Such a job lasts as long as a copy, so later jobs do not
+// wait for it.
+func (s *slot) forwardLevel(to ring.ID, j *Job) turn {
+	ended := func(r results) {
+		s.mu.Lock()
+		if !r.lost && !r.refused(0) {
+			s.failures, s.avoided = 0, nil
+			s.mu.Unlock()
+			j.end(r.give(0, j))
+			return
+		}
+		s.redirected(to, r.via)
+		retry := s.later(func() { s.own.prepend(j) })
+		s.mu.Unlock()
+		retry.begin()
+	}
+	return turnFunc(func() { s.l.send(to, s.n, []*Job{j}, ended) })
 }
 
 // forwarded ends the jobs that have run at another owner, and queues the others again.

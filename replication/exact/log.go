@@ -124,7 +124,9 @@ type Log struct {
 	listed   atomic.Int32 // number of states at the last survey
 	batchID  atomic.Uint64
 	arrived  atomic.Uint64 // the decision whose change has given this node all its logs
-	caughtUp atomic.Bool
+	caughtUp atomic.Bool   // the last survey has found no write that this node lacks
+	keepsUp  atomic.Bool   // it lacks none but the most recent ones: see noteLagging
+	standing atomic.Pointer[standing]
 	counts   counts
 	outboxes sync.Map // ring.ID to *outbox
 
@@ -137,6 +139,7 @@ type Log struct {
 	mu      sync.Mutex // guards the fields below
 	levels  map[ring.ID]level
 	lives   map[ring.ID]uint64 // of the other members
+	breaks  map[ring.ID]uint64 // see contact
 	batches map[batchID]*Batch
 }
 
@@ -154,7 +157,7 @@ func New(o Options) *Log {
 	l := &Log{
 		o: o, logged: o.Store.OpenLogged(o.ClaimLife), tick: min(o.Timeout, 500*time.Millisecond) / 5,
 		levels: map[ring.ID]level{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
-		tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
+		breaks: map[ring.ID]uint64{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.batchID.Store(o.Random() >> 8)
@@ -263,7 +266,7 @@ func (l *Log) setLost(lost bool) {
 func (l *Log) Lost() bool { return !l.lost.Empty() && l.On() }
 
 // Behind reports whether this node is known or likely to lack writes of a log.
-func (l *Log) Behind() bool { return l.On() && !l.caughtUp.Load() }
+func (l *Log) Behind() bool { return l.On() && !l.keepsUp.Load() }
 
 // Arrived reports whether this node has all logs that a decision gives it, and their other new owners have them too.
 func (l *Log) Arrived(decision uint64) bool {
@@ -360,13 +363,14 @@ func (l *Log) Prefetch(keys []engine.Key) {
 
 // tickLoop keeps the directory up to date, and ends what has waited for too long.
 func (l *Log) tickLoop() {
-	var up []ring.ID
 	for last := l.o.Tasks.Now(); !l.closed(); l.tickNow.Wait(l.ctx, l.tick) {
 		l.prepare()
 		if now := l.o.Tasks.Now(); now-last >= l.tick {
 			last = now
 			l.ticks.Add(1)
-			up = l.watchMembers(up)
+			if l.validStanding() == nil {
+				l.surveyNow.Set()
+			}
 			l.watch()
 		}
 	}
@@ -391,19 +395,6 @@ func (s *slot) opened() int64 {
 	s.open.Add(1)
 	s.haveWatched()
 	return s.l.open.Add(1)
-}
-
-// watchMembers starts a survey if a member has come or gone. It returns those that answer.
-func (l *Log) watchMembers(before []ring.ID) []ring.ID {
-	v := l.view.Load()
-	if v == nil {
-		return nil
-	}
-	up := slices.DeleteFunc(slices.Clone(v.Members), func(id ring.ID) bool { return !l.up(v, id) })
-	if !slices.Equal(up, before) {
-		l.surveyNow.Set()
-	}
-	return up
 }
 
 // counts are the totals of Counters.

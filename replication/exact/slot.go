@@ -36,6 +36,7 @@ type slot struct {
 	asked   slotlog.Term // the last term that this node has promised in a fresh election
 	highest slotlog.Term // that another owner has reported
 	copy    uint64       // the number of the copy that this node is getting in the promised term; 0: none
+	backout backout
 	recent  []chunk
 	writing writing
 
@@ -348,11 +349,16 @@ func (s *slot) prepared(err error) {
 // pause sets a flag for a random time, which grows with each failure in a row.
 func (s *slot) pause(flag *bool) turn {
 	*flag = true
+	return s.later(func() { *flag = false })
+}
+
+// later counts a failure, and returns what makes a change after a pause.
+func (s *slot) later(change func()) turn {
 	s.failures++
 	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick/2)
 	return turnFunc(func() {
 		d := most/4 + time.Duration(s.l.o.Random()%uint64(most))
-		s.l.o.Tasks.After(d, func() { s.change(func() { *flag = false }) })
+		s.l.o.Tasks.After(d, func() { s.change(change) })
 	})
 }
 
@@ -409,4 +415,5 @@ func (s *slot) restart(state slotlog.State) {
 	}
 	s.state, s.asked, s.highest, s.copy, s.via, s.behind = state, 0, 0, 0, ring.ID{}, false
 	s.forget(-1)
+	s.discardLater()
 }

@@ -180,6 +180,9 @@ type surveyor struct {
 	l        *Log
 	decision uint64
 	arrived  [engine.Slots]bool // by that decision
+
+	newest    [engine.Slots]slotlog.Version // of each slot at the previous survey
+	continues bool                          // that survey was complete, and its standing is valid
 }
 
 // need is a slot that must be brought up to date.
@@ -194,12 +197,17 @@ func (x *surveyor) survey(v *View) (well bool) {
 	if x.decision != v.Decision {
 		x.decision, x.arrived = v.Decision, [engine.Slots]bool{}
 	}
+	previous := l.validStanding()
+	x.continues = previous != nil && previous.complete()
+	found := &standing{view: v, asked: l.contacts(v)}
 	own := l.states()
-	reports, answered := x.ask(v, own)
+	reports := x.ask(v, own, found)
+	answered := found.complete()
 	if now := l.current(); now == nil || now.Decision != v.Decision || now.Cluster != v.Cluster {
 		return false
 	}
-	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...))
+	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...), found)
+	l.publish(found)
 	l.caughtUp.Store(!todo.behind && answered)
 	l.o.Store.Status().SetUnsure(l.Lost())
 	if v.Moving && !todo.awaited && l.arrived.Swap(v.Decision) != v.Decision {
@@ -207,7 +215,7 @@ func (x *surveyor) survey(v *View) (well bool) {
 	}
 	x.level(todo.needs)
 	x.dropAll(v, todo.foreign)
-	return answered && !todo.awaited && !todo.behind && len(todo.needs) == 0
+	return answered && !todo.awaited && !todo.behind && len(todo.needs) == 0 && len(found.lagging) == 0
 }
 
 // todo is the outcome of a survey.
@@ -220,12 +228,12 @@ type todo struct {
 
 // judge goes through all slots. The first report is this node's. Most slots have the owners and the states of the one
 // before, so it keeps what follows from those.
-func (x *surveyor) judge(v *View, reports []*report) (t todo) {
+func (x *surveyor) judge(v *View, reports []*report, found *standing) (t todo) {
 	var owners slotlog.Owners
 	var owning []*report
 	var voters slotlog.Voters
 	var f slotlog.Finding
-	var owns, gains, shrinks bool
+	var owns, gains, shrinks, untouched bool
 	for n := range uint16(engine.Slots) {
 		next := x.l.owners(v, n)
 		changed := n == 0 || !sameList(next.First, owners.First) || !sameList(next.Second, owners.Second)
@@ -242,6 +250,11 @@ func (x *surveyor) judge(v *View, reports []*report) (t todo) {
 		}
 		if changed && owns {
 			f = voters.Survey(&owners, v.Decision)
+			untouched = !slices.ContainsFunc(voters, func(v slotlog.Voter) bool { return v.State != slotlog.State{} })
+			found.minority = found.minority || !gains && !voters.Quorum(&owners)
+		}
+		if owns && !gains && !untouched {
+			x.noteLagging(n, &owners, voters, f.Unused, found)
 		}
 		switch state := voters[0].State; {
 		case owns:
@@ -281,22 +294,23 @@ func (l *Log) hasChanged(n uint16, since slotlog.State) bool {
 	return s.state.Version != since.Version
 }
 
-// ask returns the reports of the members that can be reached, and whether all of them have given one.
-func (x *surveyor) ask(v *View, own []slotState) (reports []*report, all bool) {
+// ask returns the reports of the members that a standing names, and notes in it who has given one.
+func (x *surveyor) ask(v *View, own []slotState, s *standing) (reports []*report) {
 	calls := task.NewCalls[*report](x.l.o.Tasks)
-	for _, id := range v.Members {
-		if id != v.Self && x.l.up(v, id) {
-			calls.Start(func(done func(*report)) { x.l.askSurvey(v, own, id, done) })
-		}
+	for _, member := range s.asked {
+		calls.Start(func(done func(*report)) { x.l.askSurvey(v, own, member.id, done) })
 	}
-	for all = true; calls.Open() > 0; {
-		if r := calls.Next(); r != nil && r.ok {
-			reports = append(reports, r)
-		} else if all = false; r == nil { // the tasks were stopped
+	for calls.Open() > 0 {
+		r := calls.Next()
+		if r == nil { // the tasks were stopped
 			break
 		}
+		if r.ok {
+			reports = append(reports, r)
+			s.answered = append(s.answered, r.id)
+		}
 	}
-	return reports, all
+	return reports
 }
 
 // level has the leaders of some slots bring their owners up to date.

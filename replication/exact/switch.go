@@ -221,6 +221,7 @@ func (l *Log) loadStates(v *View, foreign bool) error {
 		state, err := s.storedState(t)
 		if err == nil {
 			s.restart(state)
+			err = s.loadBackout(t, state)
 		}
 		if err == nil && foreign && state.Promised != 0 {
 			err = s.drop(t, v.Alone)

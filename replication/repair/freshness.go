@@ -32,7 +32,10 @@ type freshness struct {
 // member is what this node knows of another one. Numbers are those of events.
 type member struct {
 	reachable bool
-	asking    int // questions without an answer
+	asking    int  // questions without an answer
+	unbroken  bool // it has been reachable since its last answer
+	missedMe  bool // it has considered this node down since Repair.WasAway last returned true
+	missedAt  time.Duration
 
 	heard      bool // the fields of this block are from its answers
 	process    uint64
@@ -120,6 +123,7 @@ func (f *freshness) setReachable(id ring.ID, reachable bool) (returned bool) {
 	}
 	returned = reachable && !m.reachable
 	m.reachable = reachable
+	m.unbroken = m.unbroken && reachable
 	return returned
 }
 
@@ -160,6 +164,10 @@ func (f *freshness) answer(id ring.ID, q question, a remote.PeerStatus) (again, 
 	if known {
 		missed = a.Suspicions > m.suspicions
 	}
+	if known && missed {
+		m.missedMe, m.missedAt = true, q.at
+	}
+	m.unbroken = m.reachable
 	if !known || a.Ring != m.ring {
 		m.noted, m.delivered, m.ring = 0, 0, a.Ring
 	}

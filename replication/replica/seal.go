@@ -32,7 +32,7 @@ func (s *Store) Empty() error {
 		if err := e.region(r); err != nil {
 			all = errors.Join(all, err)
 		}
-		for _, space := range append(Spaces(r.slot()), orderSpace, stateSpace) {
+		for _, space := range append(Spaces(r.slot()), orderSpace, stateSpace, BackoutSpace) {
 			if (space >= Databases || s.replicated) && s.eng.Len(r.slot(), space) > 0 {
 				all = errors.Join(all, s.eng.Drop(r.slot(), space))
 			}

@@ -36,6 +36,9 @@ func (all Voters) Whole(o *Owners) bool {
 	return !slices.ContainsFunc(o.First, silent) && !slices.ContainsFunc(o.Second, silent)
 }
 
+// Quorum reports whether the voters are a quorum of the owners in the first ring.
+func (all Voters) Quorum(o *Owners) bool { return o.enough(o.First, all.votes(anybody)) }
+
 // Elect returns who can lead after the voters have promised a term to the first of them, the candidate. ok is false if
 // more promises are needed.
 //

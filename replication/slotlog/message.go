@@ -33,7 +33,7 @@ type Request struct {
 	// it before it asked anybody: see Fresh.
 	Number uint64
 
-	Before, Version Version    // of the slot, before and after the request
+	Before, Version Version    // of the slot, before and after the request. Before is the candidate's in a Promise
 	Level           uint64     // all owners have the writes up to this number; may be too small
 	Time            record.HLC // of the leader's clock
 	Body            []byte     // changes, or the ranges to compare

@@ -16,7 +16,7 @@ type Finding struct {
 func (all Voters) Survey(o *Owners, decision uint64) (f Finding) {
 	own, whole := all[0], all.Whole(o)
 	if !slices.ContainsFunc(all, func(v Voter) bool { return v.Promised != 0 }) {
-		return Finding{Unused: whole, Arrived: o.enough(o.First, all.votes(anybody))}
+		return Finding{Unused: whole, Arrived: all.Quorum(o)}
 	}
 	for _, v := range all {
 		f.Lead = f.Lead || v.Version != own.Version || v.Incomplete || v.Version.Term == 0
