@@ -57,11 +57,16 @@ func startNodes(b testing.TB, count int) []*node { return startWith(b, count, "m
 
 // startWith is startNodes with an engine.
 func startWith(b testing.TB, count int, engine string) []*node {
+	return startLogging(b, count, slog.New(slog.DiscardHandler), "--engine", engine)
+}
+
+// startLogging is startNodes with a log and further flags.
+func startLogging(b testing.TB, count int, log *slog.Logger, flags ...string) []*node {
 	var nodes []*node
 	for range count {
-		args := []string{"--port", "0", "--cluster", "--engine", engine, "--dir", b.TempDir(), "--n", "3", "--r", "2",
-			"--w", "2",
+		args := []string{"--port", "0", "--cluster", "--dir", b.TempDir(), "--n", "3", "--r", "2", "--w", "2",
 			"--cluster-node-timeout", "10000"} // the machine may be busy
+		args = append(args, flags...)
 		if len(nodes) > 0 {
 			args = append(args, "--join", nodes[0].addrs[0].String())
 		}
@@ -70,7 +75,7 @@ func startWith(b testing.TB, count int, engine string) []*node {
 		if err != nil {
 			b.Fatal(err)
 		}
-		n, err := start(cfg, slog.New(slog.DiscardHandler), new(slog.LevelVar), func() {})
+		n, err := start(cfg, log, new(slog.LevelVar), func() {})
 		if err != nil {
 			b.Fatal(err)
 		}

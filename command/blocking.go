@@ -130,6 +130,9 @@ func (c *call) repeatable(f waitFor) *repeated {
 	if f.first == 0 {
 		x.first = len(c.keys)
 	}
+	if f.kind == record.Stream {
+		x.wishes = x.call.streamWishes()
+	}
 	x.waitFor.args = nil
 	x.call.w, x.call.txn, x.call.key = nil, nil, engine.Key{}
 	x.call.keys, x.call.pos, x.call.opened, x.call.versions = nil, nil, nil, nil
@@ -162,7 +165,12 @@ func (w *worker) block(c *call, later *resp.Later) {
 		w.dependsOn(x.cl, x.again.upTo, true)
 		return true
 	})
-	w.srv.wakeAt(w.srv.waits.block(x, later, x.again.timeout), nil)
+	missed := w.srv.waits.block(x, later, x.again.timeout)
+	if len(missed) > 0 {
+		k := w.srv.newWaker(nil)
+		k.addMissed(x, missed)
+		k.run()
+	}
 }
 
 // secondsArg returns argument i, a timeout in seconds with a fraction. 0 means no timeout. As in

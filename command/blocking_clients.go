@@ -2,10 +2,12 @@ package command
 
 import (
 	"container/list"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/resp"
@@ -42,11 +44,12 @@ type waiting struct {
 // repeated is the command of a client that waits for elements.
 type repeated struct {
 	waitFor
-	call  call
-	proto int
-	keys  []engine.Key // of the command
-	upTo  engine.Position
-	in    []turn // its places in queues
+	call   call
+	proto  int
+	keys   []engine.Key // of the command
+	wishes []wish       // one for each key if it waits for streams, or else nil
+	upTo   engine.Position
+	in     []turn // its places in queues
 
 	// running says that the command is running, for the first time or again. If elements are added
 	// meanwhile where it waits, missed notes the place.
@@ -70,6 +73,23 @@ type queue struct {
 	at place
 	list.List
 	watchers []waitingNode
+
+	// idle is the number of commands that found nothing in the last poll. It is 0 if the next poll must not skip the
+	// place. skipped counts the polls since then.
+	idle, skipped int
+}
+
+// waiter is a client in a queue.
+type waiter struct {
+	*waiting
+	wish
+}
+
+// wish is what a client wants from a stream. If a client finds nothing, then neither do the others with the same source
+// and the same or a greater ID.
+type wish struct {
+	source string // ">" and the name of a group, or "" for the stream itself
+	after  collection.StreamID
 }
 
 // turn is the place of a client in a queue.
@@ -92,7 +112,7 @@ func (w *waits) join(x *waiting) {
 	if a := x.again; a != nil {
 		a.running = true
 		for i := range a.first {
-			w.enqueue(x, placeAt(&a.keys[i], a.kind))
+			w.enqueue(x, i)
 		}
 	}
 }
@@ -126,11 +146,18 @@ func (w *waits) has(x *waiting) bool {
 	return w.of[x.cl.s.ID()] == x
 }
 
-func (w *waits) enqueue(x *waiting, at place) {
-	q := w.queueAt(at)
-	if last := q.Back(); last == nil || last.Value != x { // otherwise the command names the key twice
-		x.again.in = append(x.again.in, turn{q, q.PushBack(x)})
+// enqueue adds a client to the queue of its i-th key. The caller must hold mu.
+func (w *waits) enqueue(x *waiting, i int) {
+	a := x.again
+	q := w.queueAt(placeAt(&a.keys[i], a.kind))
+	if last := q.Back(); last != nil && last.Value.(waiter).waiting == x {
+		return // the command names the key twice
 	}
+	entry := waiter{waiting: x}
+	if a.wishes != nil {
+		entry.wish = a.wishes[i]
+	}
+	a.in = append(a.in, turn{q, q.PushBack(entry)})
 }
 
 // block begins the wait of a client that has joined. It returns the places where the client has
@@ -160,6 +187,13 @@ func (w *waits) cancelWith(x *waiting, cancel func()) {
 	w.mu.Unlock()
 	if over {
 		cancel()
+	}
+}
+
+// miss notes that elements may have been added at a place while the command is running.
+func (a *repeated) miss(at place) {
+	if !slices.Contains(a.missed, at) {
+		a.missed = append(a.missed, at)
 	}
 }
 

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +16,12 @@ import (
 
 const (
 	pollEvery = 500 * time.Millisecond
+	// pollRuns is the number of commands that a poll should run on average. If more are needed, polls skip places. They
+	// skip a place at most maxSkipped times in a row.
+	pollRuns   = 32
+	maxSkipped = 15
 	// watchPolls is the number of polls after which a leader forgets a node that has not asked again.
-	watchPolls = 4
+	watchPolls = 60
 )
 
 // waitingNode is another node at which clients wait.
@@ -68,27 +71,45 @@ func (s *Server) Wake(database uint8, name []byte) {
 	s.wakeAt(s.waits.placesAt([]engine.Key{{Space: database, Name: name}}), nil)
 }
 
-// poll runs the commands of all blocked clients again.
+// poll runs the commands of blocked clients again.
 func (s *Server) poll() {
-	w := &s.waits
+	most := maxSkipped
+	if v := s.topology.Load(); v != nil { // leaders may still change for a while after the slot map has
+		most = min(most, int(time.Since(v.changed)/pollEvery/2))
+	}
+	k := s.newWaker(func() { s.waits.pollLater(true) })
+	for _, at := range s.waits.due(most) {
+		k.todo = append(k.todo, visit{at: at, why: pollDue})
+	}
+	k.run()
+}
+
+// due returns the places that a poll must visit. It may skip each one most times in a row. It also forgets the nodes
+// that have not asked for long.
+func (w *waits) due(most int) (places []place) {
 	w.mu.Lock()
-	var places []place
-	for _, q := range slices.Collect(maps.Values(w.queues)) {
+	defer w.mu.Unlock()
+	runs := 0
+	for _, q := range w.queues {
 		for i := range q.watchers {
 			q.watchers[i].polls++
 		}
 		q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.polls > watchPolls })
-		if w.release(q); q.Len() > 0 {
+		w.release(q)
+		runs += min(q.Len(), max(q.idle, 1))
+	}
+	most = min(most, runs/pollRuns)
+	for _, q := range w.queues {
+		switch {
+		case q.Len() == 0:
+		case q.idle > 0 && q.skipped < most:
+			q.skipped++
+		default:
+			q.idle, q.skipped = 0, 0
 			places = append(places, q.at)
 		}
 	}
-	w.mu.Unlock()
-	if len(places) == 0 {
-		w.pollLater(true)
-		return
-	}
-	k := &waker{srv: s, todo: places, polls: true, then: func() { w.pollLater(true) }}
-	k.run()
+	return places
 }
 
 // pollLater starts the timer of the next poll, if anybody waits. ended says that a poll has just ended.
@@ -118,7 +139,7 @@ func (k *waker) startInCluster() {
 // decideInCluster follows a run of the command. The client cannot be taken yet, because the run may not count. But its
 // time cannot be up meanwhile: see waits.end.
 func (k *waker) decideInCluster(t *replica.Txn) {
-	if k.late = !k.idle && !k.srv.waits.has(k.x); k.idle || k.late {
+	if k.late = !k.idle && !k.srv.waits.has(k.x.waiting); k.idle || k.late {
 		t.Abandon()
 	}
 	if k.late {
@@ -132,18 +153,28 @@ func (k *waker) ranInCluster() {
 	if err != nil {
 		text := k.srv.unmet(err, &k.txn, k.call.s.TLS())
 		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN")
-		k.idle, k.late = passes, false
+		k.idle, k.late, k.unsure = passes, false, true
+		if passes {
+			k.line = nil // the others would fail too. The next poll tries again
+		}
 	}
 	if !k.idle && !k.late {
-		k.won = w.take(k.x)
+		k.won = w.take(k.x.waiting)
 		k.late = !k.won
 	}
 	w.mu.Lock()
 	a := k.x.again
 	overdue, failed := a.overdue, a.unblocked
 	a.trying = false
+	switch q := w.queues[k.at]; {
+	case q == nil:
+	case k.unsure:
+		q.idle = 0
+	case k.idle && k.why == pollDue:
+		q.idle++
+	}
 	w.mu.Unlock()
 	if overdue {
-		w.end(k.x, failed)
+		w.end(k.x.waiting, failed)
 	}
 }

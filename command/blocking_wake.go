@@ -17,27 +17,44 @@ import (
 // engine's pool.
 //
 // Two wakers never run the same command at the same time. The second one notes what the command
-// misses, and the first one looks there, too.
+// misses, and the first one runs it again.
 type waker struct {
-	srv  *Server
-	todo []place    // that may have elements, in the order in which they got them
-	at   place      // the present place,
-	line []*waiting // and its clients that are still to be tried
-	then func()     // called at the end; may be nil
+	srv   *Server
+	todo  []visit         // places that may have elements, in the order in which they got them
+	visit                 // the present one,
+	line  []waiter        // its clients that are still to be tried,
+	empty map[string]bool // and the wish.source of those that have found nothing there
+	then  func()          // called at the end; may be nil
 
-	x    *waiting // the client whose command is running
+	x    waiter // the client whose command is running
 	call call
 	txn  replica.Txn
 	out  *resp.Writer
 
 	request coordinator.Call // in a cluster
-	polls   bool             // nothing is known to have been added, so other nodes need not be told
+	unsure  bool             // the leader may not wake this node when elements arrive
 
 	woken
 	events events
 	won    bool // the command has found something, and its client gets the reply
 	late   bool // the command has found something, but its client has gone
 }
+
+// visit is a waker's look at a place.
+type visit struct {
+	at   place
+	only *waiting // the one client to try; nil: all that must be tried
+	why  reason
+}
+
+// reason is the cause of a visit.
+type reason uint8
+
+const (
+	elementsAdded reason = iota // the other nodes that wait at the place are woken, too
+	lookAgain
+	pollDue
+)
 
 // woken is what a command must know that runs again after a wait.
 type woken struct {
@@ -60,12 +77,39 @@ func (s *Server) wakeAt(places []place, then func()) {
 		}
 		return
 	}
+	k := s.newWaker(then)
+	k.add(places)
+	k.run()
+}
+
+// newWaker returns a waker that has nothing to do yet.
+func (s *Server) newWaker(then func()) *waker {
 	k, _ := s.waits.wakers.Get().(*waker)
 	if k == nil {
-		k = &waker{srv: s}
+		k = &waker{srv: s, empty: map[string]bool{}}
 	}
-	k.todo, k.then = append(k.todo[:0], places...), then
-	k.run()
+	k.todo, k.then = k.todo[:0], then
+	return k
+}
+
+// add plans visits to places that have got elements.
+func (k *waker) add(places []place) {
+	for _, at := range places {
+		k.todo = append(k.todo, visit{at: at})
+	}
+}
+
+// addMissed plans visits to the places where a client has missed elements while its command was running. At a stream
+// the waker that noted this has tried the other clients. If they were tried again, wakers would keep each other busy
+// without an end.
+func (k *waker) addMissed(x *waiting, places []place) {
+	for _, at := range places {
+		v := visit{at: at, why: lookAgain}
+		if at.kind == record.Stream {
+			v.only = x
+		}
+		k.todo = append(k.todo, v)
+	}
 }
 
 // placesOf returns the places where clients wait for what a transaction has added or removed.
@@ -126,7 +170,8 @@ func (k *waker) run() {
 	if k.then != nil {
 		k.then()
 	}
-	k.then, k.x, k.line, k.call, k.request, k.polls = nil, nil, nil, call{}, coordinator.Call{}, false
+	k.then, k.x, k.line = nil, waiter{}, nil
+	k.visit, k.call, k.request = visit{}, call{}, coordinator.Call{}
 	k.srv.waits.wakers.Put(k)
 }
 
@@ -148,9 +193,10 @@ func (k *waker) next() bool {
 			x := k.line[0]
 			k.line = k.line[1:]
 			switch {
-			case w.of[x.cl.s.ID()] != x: // its wait has ended
+			case w.of[x.cl.s.ID()] != x.waiting: // its wait has ended
+			case k.empty[x.source]:
 			case x.again.running:
-				x.again.missed = append(x.again.missed, k.at)
+				x.again.miss(k.at)
 			default:
 				x.again.running, x.again.trying, k.x = true, k.srv.coordinator != nil, x
 				return true
@@ -159,29 +205,33 @@ func (k *waker) next() bool {
 		if len(k.todo) == 0 {
 			return false
 		}
-		k.at, k.todo = k.todo[0], k.todo[1:]
-		k.line = w.lineAt(k.at)
-		if q := w.queues[k.at]; q != nil && len(q.watchers) > 0 && !k.polls {
+		k.visit, k.todo = k.todo[0], k.todo[1:]
+		k.line = w.lineFor(k.visit)
+		clear(k.empty)
+		if q := w.queues[k.at]; q != nil && len(q.watchers) > 0 && k.why == elementsAdded {
 			others, q.watchers = append(others, queue{at: q.at, watchers: q.watchers}), nil
 			w.release(q)
 		}
 	}
 }
 
-// lineAt returns the clients at a place that must be tried. Commands that wait for a list or a sorted
-// set take elements, so if the first one finds none, the others do not either. Those that wait for a
-// stream differ in what they want.
-func (w *waits) lineAt(at place) (line []*waiting) {
-	q := w.queues[at]
-	if q == nil {
+// lineFor returns the clients that a visit must try. Commands that wait for a list or a sorted set take elements, so
+// if the first one finds none, the others do not either. Those that wait for a stream differ in what they want: see wish.
+func (w *waits) lineFor(v visit) []waiter {
+	q := w.queues[v.at]
+	switch {
+	case v.only != nil:
+		return []waiter{{waiting: v.only}}
+	case q == nil || q.Len() == 0:
 		return nil
+	case v.at.kind != record.Stream:
+		return []waiter{q.Front().Value.(waiter)}
 	}
+	line := make([]waiter, 0, q.Len())
 	for e := q.Front(); e != nil; e = e.Next() {
-		line = append(line, e.Value.(*waiting))
-		if at.kind != record.Stream {
-			break
-		}
+		line = append(line, e.Value.(waiter))
 	}
+	slices.SortStableFunc(line, func(a, b waiter) int { return a.after.Compare(b.after) })
 	return line
 }
 
@@ -198,6 +248,7 @@ func (k *waker) prepare() {
 		c.events = &k.events
 	}
 	k.woken, k.won, k.late = woken{key: -1, kind: k.at.kind, gone: a.gone}, false, false
+	k.unsure = false
 	k.txn.Reset(k.srv.store, c.row.mode(c.args), c.now, k)
 	for i, key := range a.keys {
 		c.keys = append(c.keys, k.txn.Key(key))
@@ -226,7 +277,7 @@ func (k *waker) Decide(t *replica.Txn) {
 		k.idle = false
 		k.x.timedOut(c.w)
 	}
-	k.won = k.won || !k.idle && k.srv.waits.take(k.x)
+	k.won = k.won || !k.idle && k.srv.waits.take(k.x.waiting)
 	k.late = !k.won && !k.idle
 	if !k.won {
 		t.Abandon()
@@ -264,23 +315,25 @@ func (k *waker) Done(*replica.Txn) {
 
 // ran ends a command. After a reply, the next client at the same place gets its turn.
 func (k *waker) ran() {
-	x := k.x
+	x := k.x.waiting
 	k.call.sendEvents(&k.txn)
-	if k.late && k.at.kind != record.Stream {
-		k.todo = slices.Insert(k.todo, 0, k.at) // for the next client
+	switch {
+	case k.won, k.late:
+		if k.at.kind != record.Stream { // otherwise all clients are in line already
+			k.todo = slices.Insert(k.todo, 0, visit{at: k.at, why: lookAgain})
+		}
+	case k.idle:
+		k.empty[k.x.source] = true
 	}
 	if k.won {
 		if err := k.txn.Err(); err != nil {
 			k.call.failInstead(0, k.srv.unmet(err, &k.txn, k.call.s.TLS()))
 		}
 		k.srv.store.Changed(int64(k.txn.Changes()))
-		if k.at.kind != record.Stream { // otherwise all clients are in line already
-			k.todo = slices.Insert(k.todo, 0, k.at)
-		}
-		k.todo = append(k.todo, k.srv.waits.placesOf(&k.txn)...)
+		k.add(k.srv.waits.placesOf(&k.txn))
 	}
 	k.srv.waits.mu.Lock()
-	k.todo = append(k.todo, x.again.rest()...)
+	k.addMissed(x, x.again.rest())
 	k.srv.waits.mu.Unlock()
 	k.txn.Trim()
 	if k.won {

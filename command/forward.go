@@ -235,8 +235,11 @@ func (k *waker) Words() [][]byte {
 // Ran implements coordinator.Command.
 func (k *waker) Ran(result [][]byte) error {
 	l := openLetter(result)
-	_, k.idle = k.call.takeResult(&l)
-	k.late, k.todo, k.call.missed = false, append(k.todo, k.call.missed...), nil
+	f, waits := k.call.takeResult(&l)
+	k.idle, k.late = waits, false
+	k.unsure = waits && f.timeout == 0 // a leader of an older version forgets this node after 2 s
+	k.add(k.call.missed)
+	k.call.missed = nil
 	return l.end()
 }
 

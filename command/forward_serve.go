@@ -224,7 +224,7 @@ func (x *served) Decide(t *replica.Txn) {
 			c.failInstead(0, storeError(errLetter))
 		} else if c.decideWoken(t); x.woken.idle {
 			t.Abandon()
-			x.waits = &waitFor{kind: x.woken.kind}
+			x.waits = &waitFor{kind: x.woken.kind, timeout: watchPolls * pollEvery} // for so long this node will wake the other
 		}
 	}
 	if f := x.waits; f != nil {

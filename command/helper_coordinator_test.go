@@ -92,6 +92,9 @@ func keyTagger(t testing.TB, table []genericStep) func(words []string) []string 
 	}
 }
 
+// useCoordinator makes the nodes of a test use a coordinator, whatever the environment says.
+func useCoordinator(t *testing.T) { t.Setenv("RLDB_TEST_ENGINE", "cluster") }
+
 func openTestStore(eng engine.Engine) *replica.Store {
 	return replica.Open(replica.Options{Engine: eng, Actor: 1, Log: slog.New(slog.DiscardHandler), Replicated: byCoordinator(),
 		Clock: record.NewClock(func() int64 { return time.Now().UnixMilli() })})

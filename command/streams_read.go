@@ -215,6 +215,20 @@ func (r *streamRead) wait(c *call, after []collection.StreamID) {
 	c.wait(f)
 }
 
+// streamWishes returns what a blocked XREAD or XREADGROUP wants from each of its streams.
+func (c *call) streamWishes() []wish {
+	r := c.streamReadArgs()
+	wishes := make([]wish, len(c.keys))
+	for i := range wishes {
+		if r.group > 0 {
+			wishes[i] = wish{source: ">" + string(c.args[r.group]), after: newEntries}
+		} else {
+			wishes[i].after = c.streamIDArg(r.streams + len(wishes) + i)
+		}
+	}
+	return wishes
+}
+
 // read replies the entries of the i-th stream after an ID. It reports whether the stream is part of the
 // reply.
 func (r *streamRead) read(c *call, i int, after collection.StreamID) bool {
