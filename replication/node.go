@@ -31,6 +31,8 @@ type Options struct {
 	Marks   repair.Keeper // keeps the marks of the data directory; nil: old copies of it are not noticed
 	Timeout time.Duration // of a call to another member
 
+	SetAside func(context.Context) error // see repair.Options
+
 	Logs *Logs // nil: there are only plain strings
 
 	RepairRate    int64         // bytes a second that anti-entropy and copies of logs may move; 0: 32 MiB
@@ -58,6 +60,7 @@ type Logs struct {
 	Keeper   exact.Keeper
 	Upgraded bool
 	Lost     bool
+	SetAside func(ctx context.Context, former string) error
 	Serve    func(b *coordinator.Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
 }
 
@@ -105,7 +108,7 @@ func New(o Options) *Node {
 	}
 	n.repair = repair.New(repair.Options{
 		Store: o.Store, Peers: others, N: o.N, W: o.Faults.sources(o), Sloppy: o.Sloppy,
-		Lost: o.Lost, Marks: o.Marks, Stale: stale, Status: o.Faults.status(),
+		Lost: o.Lost, Marks: o.Marks, Stale: stale, SetAside: o.SetAside, Status: o.Faults.status(),
 		Timeout: o.Timeout, Limit: n.repairLimit, RebalanceLimit: n.rebalanceLimit, Quiet: o.Quiet,
 		Progress: func(repair.Progress) { n.progressed() },
 		Tasks:    o.Tasks, Ages: o.Ages, Wall: o.Wall, Random: o.Random, Log: o.Log,
@@ -132,7 +135,7 @@ func (n *Node) newLogs() *exact.Log {
 			return n.coordinator.ReadPlain(t, keys, strict)
 		},
 		RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
-		Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
+		SetAside: o.Logs.SetAside, Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})
 }
 
@@ -164,6 +167,11 @@ func (n *Node) Close() {
 	}
 	n.coordinator.Close()
 	n.repair.Close()
+}
+
+// LogsBelongTo reports whether this node has loaded its logs as a member of a cluster: see exact.Log.BelongsTo.
+func (n *Node) LogsBelongTo(cluster, self ring.ID) bool {
+	return n.logs == nil || n.logs.BelongsTo(cluster, self)
 }
 
 // Coordinator carries out commands on keys.

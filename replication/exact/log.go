@@ -54,6 +54,9 @@ type Options struct {
 	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
 	// Progress is called when this node has all logs that a change of the ring gives it. It must not wait.
 	Progress func()
+	// SetAside saves the logged keys outside the store, which drops them if that succeeds. They are from a former cluster,
+	// and former names that and this node in it. It may wait for a disk. nil: they are not saved.
+	SetAside func(ctx context.Context, former string) error
 
 	Tasks  task.Tasks
 	Random func() uint64
@@ -110,7 +113,8 @@ type Log struct {
 	watched ring.Marks    // the slots that may have jobs or recent writes
 	life    atomic.Uint64 // see slotlog.Request.Fresh
 	saved   atomic.Pointer[saved]
-	ready   atomic.Bool // the states are loaded, and belong to the view's cluster
+	ready   atomic.Bool   // the states are loaded, and belong to the view's cluster
+	loadAt  time.Duration // when the states may be loaded again after a failure; only the ticks use it
 
 	wanted atomic.Bool // somebody needs the logs switched on
 	agreed atomic.Bool // all members want that for strings, too

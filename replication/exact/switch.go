@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/slotlog"
@@ -176,8 +177,12 @@ func (l *Log) prepare() {
 	was := l.saved.Load()
 	s, loads := *was, !l.ready.Load()
 	if loads {
-		if err := l.loadStates(v, s.member != "" && s.member != memberOf(v)); err != nil {
+		if l.o.Tasks.Now() < l.loadAt {
+			return
+		}
+		if err := l.loadStates(v, s.member); err != nil {
 			l.o.Log.Error("cannot load the logs of the slots", "err", err)
+			l.loadAt = l.o.Tasks.Now() + loadPause
 			return
 		}
 	}
@@ -208,10 +213,15 @@ func (l *Log) prepare() {
 	}
 }
 
-// loadStates loads the states of the slots. If they are from another cluster, whose terms mean nothing here, a node that
-// has founded this one keeps the entries, and any other node drops them.
-func (l *Log) loadStates(v *View, foreign bool) error {
+// loadPause is the pause after a failed attempt to load the states.
+const loadPause = time.Second
+
+// loadStates loads the states of the slots. If they are from another membership than that of the view, their terms mean
+// nothing here. A node that has founded this cluster then keeps the entries. Any other node has their keys set aside, and
+// drops them.
+func (l *Log) loadStates(v *View, member string) error {
 	t := l.o.Tasks
+	var foreign []*slot
 	for n := range uint16(engine.Slots) {
 		if !l.logged.Used(n) {
 			continue
@@ -223,14 +233,34 @@ func (l *Log) loadStates(v *View, foreign bool) error {
 			s.restart(state)
 			err = s.loadBackout(t, state)
 		}
-		if err == nil && foreign && state.Promised != 0 {
-			err = s.drop(t, v.Alone)
+		s.endTurn()
+		if err != nil {
+			return err
 		}
-		if s.endTurn(); err != nil {
+		if member != "" && member != memberOf(v) && state.Promised != 0 {
+			foreign = append(foreign, s)
+		}
+	}
+	if len(foreign) > 0 && !v.Alone && l.o.SetAside != nil {
+		if err := l.o.SetAside(l.ctx, member); err != nil {
+			return fmt.Errorf("the keys of the former cluster cannot be set aside: %w", err)
+		}
+	}
+	for _, s := range foreign {
+		s.takeTurn(t)
+		err := s.drop(t, v.Alone)
+		s.endTurn()
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// BelongsTo reports whether the logs are loaded for a cluster and a member of it. Those of a former cluster are gone then.
+func (l *Log) BelongsTo(cluster, self ring.ID) bool {
+	v := l.view.Load()
+	return v != nil && v.Cluster == cluster && v.Self == self && l.ready.Load()
 }
 
 // storedState returns the state that belongs to the entries. The caller must have the turn.

@@ -21,6 +21,7 @@ type directory struct {
 	grown    time.Duration // the own mark includes the time until then
 	trial    *trial        // nil: it is known whether the directory is an old copy
 	emptying bool          // it is an old copy whose records must be removed
+	damaged  bool          // its marks could not be read
 }
 
 const (
@@ -29,7 +30,7 @@ const (
 	// network to come up.
 	maxPatience = 30 * time.Second
 	// emptyPause is the pause after a failed attempt to empty the store.
-	emptyPause = time.Second
+	emptyPause = 5 * time.Second
 )
 
 const wasEmptied = "its directory was an old copy, and was emptied"
@@ -50,7 +51,9 @@ func (r *Repair) openDirectory() {
 		}
 	}
 	if err != nil { // go on without marks, because the others know this node's
-		r.o.Log.Error("cannot read the marks of the data directory", "err", err)
+		r.o.Log.Error("cannot read the marks of the data directory; this node keeps its records", "err", err)
+		d.damaged = true
+		d.marks.rebuilding = true // the marks may have said so
 	}
 	r.o.Lost = r.o.Lost || d.marks.rebuilding
 	if (d.marks.rebuilding || d.marks.emptying) && r.o.Stale != nil {
@@ -66,7 +69,7 @@ func (r *Repair) openDirectory() {
 			mark: d.marks.own, tolerance: uint64(r.o.Quiet / tolerancePart / time.Millisecond),
 			grace: 2 * r.o.Timeout, patience: maxPatience, said: map[ring.ID]uint64{},
 		}
-	case !d.marks.rebuilding:
+	case !d.marks.rebuilding || d.damaged:
 		d.marks.rebuilding = true
 		if err := r.o.Marks.Save(d.marks.encode()); err != nil {
 			r.o.Log.Error("cannot write the marks of the data directory", "err", err)
@@ -89,6 +92,11 @@ func (r *Repair) judge() {
 		r.mu.Unlock()
 		return
 	}
+	// Damaged marks do not show that the directory is a copy. With one copy of each key, nobody has a better one.
+	kept := v == restored && (d.damaged || r.o.N == 1)
+	if kept {
+		v = lagging
+	}
 	if v == lagging || v == restored {
 		for _, mark := range d.trial.said { // the new marks must exceed those that others know
 			d.marks.own = max(d.marks.own, mark)
@@ -102,17 +110,19 @@ func (r *Repair) judge() {
 	}
 	if v == lagging {
 		d.marks.rebuilding = true
-		r.freshness.fallBehind("its directory is a copy that was made a moment ago", true)
+		r.freshness.fallBehind("its directory may lack its latest writes", true)
 		r.publish()
 	}
 	r.mu.Unlock()
 	if (v == lagging || v == restored) && r.o.Stale != nil {
 		r.o.Stale()
 	}
-	switch v {
-	case restored:
-		r.o.Log.Warn("this node's directory is an old copy: its records are removed, and fetched from the others")
-	case unconfirmed:
+	switch {
+	case kept:
+		r.o.Log.Warn("this node keeps its records; if its directory is an old copy, keys that were deleted since come back")
+	case v == restored:
+		r.o.Log.Warn("this node's directory is an old copy: its keys are set aside, and those of the others are fetched")
+	case v == unconfirmed:
 		r.o.Log.Warn("no member can be asked whether this node's directory is an old copy", "waited", maxPatience)
 	}
 	if v != restored {
@@ -135,18 +145,18 @@ func (r *Repair) marksLoop() {
 		r.mu.Lock()
 		emptying := r.directory.emptying
 		r.mu.Unlock()
-		pause, err := r.o.Quiet/markPart, error(nil)
+		var err error
 		if emptying {
-			if err = r.empty(); err != nil {
-				pause = emptyPause
-			}
+			err = r.empty()
 		}
+		pause, failure := emptyPause, "cannot empty an old copy of the directory; make room, or start with an empty directory"
 		if err == nil {
+			pause, failure = r.o.Quiet/markPart, "cannot save the marks of the data directory; nothing is reaped meanwhile"
 			err = r.mark()
 		}
-		if err != nil && r.now()-logged > skipLogPause {
+		if err != nil && r.ctx.Err() == nil && r.now()-logged > skipLogPause {
 			logged = r.now()
-			r.o.Log.Error("cannot save the marks of the data directory; nothing is reaped meanwhile", "err", err)
+			r.o.Log.Error(failure, "err", err)
 		}
 		r.saveMarks.Wait(r.ctx, pause)
 	}
@@ -179,8 +189,17 @@ func (r *Repair) mark() error {
 	return nil
 }
 
-// empty removes all records of an old copy. After a restart it continues.
+// empty removes all records of an old copy. After a restart it continues. It first has them set aside, because the
+// other owners may have lost theirs.
 func (r *Repair) empty() error {
+	r.mu.Lock()
+	begun := r.directory.marks.emptying
+	r.mu.Unlock()
+	if !begun && r.o.SetAside != nil {
+		if err := r.o.SetAside(r.ctx); err != nil {
+			return err
+		}
+	}
 	save := func(emptying bool) error {
 		r.mu.Lock()
 		m := r.directory.marks

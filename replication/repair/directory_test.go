@@ -2,8 +2,10 @@ package repair
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -128,6 +130,78 @@ func TestARestoredBackup(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestTheOnlyCopyIsKept checks that a node keeps a record that nobody else has, if nothing shows that there is a better copy.
+func TestTheOnlyCopyIsKept(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		copies int
+		marks  func(old []byte) []byte
+	}{
+		{"one copy, damaged marks", 1, func(b []byte) []byte { return append(bytes.Clone(b), 0) }},
+		{"one copy, no marks", 1, func([]byte) []byte { return nil }},
+		{"one copy, an old directory", 1, func(b []byte) []byte { return b }},
+		{"three copies, damaged marks", 3, func(b []byte) []byte { return b[1:] }},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			setUp := func(c *cluster) {
+				keeping(c)
+				c.n, c.w = tt.copies, 1
+			}
+			inCluster(t, "abc", setUp, func(c *cluster) {
+				c.waitCurrent()
+				k := keyOf(slotA, 1)
+				c.age(quiet)
+				c.set(k, "v", "a")
+				d := c.node('a').backup()
+				d.marks = tt.marks(d.marks)
+				if tt.copies == 1 {
+					c.age(quiet)
+				}
+				c.stop('a')
+				n := c.startOn('a', false, d)
+				c.waitCurrent()
+				if len(n.get(k).Values) != 1 {
+					t.Errorf("the key is lost: %s", c.show(k))
+				}
+			})
+		})
+	}
+}
+
+// TestAnOldCopyIsSetAsideFirst checks that an old copy keeps its records until they are saved elsewhere.
+func TestAnOldCopyIsSetAsideFirst(t *testing.T) {
+	var room atomic.Bool
+	var saved atomic.Int32
+	setUp := func(c *cluster) {
+		keeping(c)
+		c.setAside = func(context.Context) error {
+			if !room.Load() {
+				return errors.New("no room")
+			}
+			saved.Add(1)
+			return nil
+		}
+	}
+	inCluster(t, "abc", setUp, func(c *cluster) {
+		c.waitCurrent()
+		c.set(keyOf(slotA, 1), "old", "abc")
+		old := c.node('c').backup()
+		c.age(quiet)
+		c.stop('c')
+		n := c.startOn('c', false, old)
+		c.age(quiet)
+		if !n.store.Sealed() || n.store.Keys() != 1 || c.heard('c', "make room") == 0 {
+			t.Errorf("without room: sealed %v, %d keys", n.store.Sealed(), n.store.Keys())
+		}
+		room.Store(true)
+		c.age(emptyPause)
+		c.waitCurrent()
+		if saved.Load() != 1 {
+			t.Errorf("the keys were set aside %d times", saved.Load())
+		}
+	})
 }
 
 // TestAWholeClusterRestored restores all nodes from one backup. No node knows a later state than the others, so all

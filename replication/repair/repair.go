@@ -39,6 +39,10 @@ type Options struct {
 	Stale  func()          // is called if the directory is an old copy, while the store is sealed; may be nil
 	Status *replica.Status // receives the status of this node; nil: that of the Store
 
+	// SetAside saves all keys of an old copy outside the store, which is emptied if that succeeds. It may wait for a
+	// disk. nil: they are not saved.
+	SetAside func(context.Context) error
+
 	Timeout       time.Duration // of a call to another member; 0: 500 ms
 	Quiet         time.Duration // how long the cluster must be quiet before records are reaped; 0: a minute
 	Rate          int64         // bytes per second for anti-entropy; 0: 32 MiB

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -40,11 +41,13 @@ type cluster struct {
 	ring  uint64              // of the next view
 	keeps bool                // nodes keep marks
 	quiet time.Duration       // Options.Quiet
-	told  []string            // lines of the log
-	bytes int                 // of values, and of what pages list
-	actor uint64
-	lose  func(kind string) bool // the answer of a call that was carried out
-	heavy map[string]bool        // names of records that no call can carry
+
+	setAside func(context.Context) error // Options.SetAside
+	told     []string                    // lines of the log
+	bytes    int                         // of values, and of what pages list
+	actor    uint64
+	lose     func(kind string) bool // the answer of a call that was carried out
+	heavy    map[string]bool        // names of records that no call can carry
 	// refuse makes a call for reaping fail.
 	refuse func(kind string, from, to ring.ID) bool
 	// before is called before each call; it may be nil.
@@ -131,7 +134,7 @@ func (c *cluster) startOn(name byte, lost bool, d disk) *testNode {
 		n.marks.b = d.marks
 		keeper = &n.marks
 	}
-	n.repair = newRepair(Options{Ages: c.ages, Store: n.store, Marks: keeper, Quiet: c.quiet, Peers: n, N: c.n, W: c.w, Sloppy: c.sloppy, Lost: lost, Timeout: testTimeout, Rate: c.rate, RebalanceRate: c.gainRate, Log: log})
+	n.repair = newRepair(Options{Ages: c.ages, Store: n.store, Marks: keeper, SetAside: c.setAside, Quiet: c.quiet, Peers: n, N: c.n, W: c.w, Sloppy: c.sloppy, Lost: lost, Timeout: testTimeout, Rate: c.rate, RebalanceRate: c.gainRate, Log: log})
 	c.mu.Lock()
 	c.nodes[n.id] = n
 	view := c.view
