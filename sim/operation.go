@@ -45,6 +45,8 @@ type operation struct {
 	keys    []string
 	values  []string // the value that it writes to each key
 	ttl     time.Duration
+	quorum  coordinator.Quorum
+	exact   bool // a get stands for TYPE, EXISTS or TTL
 	at      *process
 	began   time.Duration
 	ended   time.Duration // forever, unless the outcome is ok or no
@@ -172,9 +174,10 @@ func (o *operation) call() *coordinator.Call {
 		t.Key(keyOf(k))
 	}
 	collections := isObject(o.keys[0]) || o.verb == grow
+	blocks := o.verb != size || o.number%3 == 0 // the other reads begin as plain ones, like HGET
 	return &coordinator.Call{
-		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch,
-		Collections: collections, Looks: collections, Separate: len(o.keys) == 1,
+		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch, Quorum: o.quorum,
+		Collections: collections, Looks: collections && blocks, Exact: o.exact, Separate: len(o.keys) == 1,
 		Anywhere: p.node.o.Logs && o.number%2 == 0,
 	}
 }
@@ -191,6 +194,7 @@ func (o *operation) Decide(t *replica.Txn) {
 // decideFrom decides on strings, whose keys are those of the transaction from first on.
 func (o *operation) decideFrom(t *replica.Txn, first int) {
 	if o.verb != set && o.verb != setex && o.end == under {
+		o.now = t.Now()
 		o.seen = make([][]string, len(o.keys))
 		for i := range o.keys {
 			if v, ok := shown(t, first+i); ok {

@@ -82,6 +82,11 @@ func (d *conditional) decide() (result, error) {
 		return y.deletes && !f.damaged && f.record.Reapable(now) && (!d.call.Frees || len(f.record.Values) == 0)
 	}
 	changes = slices.DeleteFunc(changes, nothing)
+	if len(changes) == 0 && d.c.o.Log != nil && !d.weak() && !d.call.Frees { // the others may have switched the logs on
+		if err := r.unwitnessed(d.call, now); err != nil {
+			return r, err
+		}
+	}
 	if len(changes) == 0 {
 		return r, r.uncertain(now)
 	}

@@ -135,6 +135,10 @@ type Call struct {
 	Anywhere           bool    // it is sent to an owner if this node is none
 	Batch              *Batch  // in which another node has sent it; may be nil
 
+	// Exact says that a read is about keys of any type, as TYPE, EXISTS and TTL are. Like a read of collections, it is
+	// answered only if it cannot have missed a write of the log.
+	Exact bool
+
 	c        *Coordinator
 	job      exact.Job
 	number   uint64 // of the write, for Written

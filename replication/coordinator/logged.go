@@ -126,7 +126,7 @@ func (c *Coordinator) mayDoWithout(x *Call) bool {
 	if err != nil || x.Collections || t.KeyAt(0).Space != 0 || x.Batch != nil {
 		return false
 	}
-	return r.weak() || r.lenient() && (x.Overwrite || !t.Writes())
+	return r.weak() || r.lenient() && (x.Overwrite || !t.Writes() && !x.readsExactly())
 }
 
 // fromLog converts and counts an error of the log.

@@ -42,6 +42,9 @@ func (c *Coordinator) startParts(x *Call) {
 		return
 	}
 	r, err := c.routeOf(x.Txn.KeyAt(0).Slot, x.Quorum, true)
+	if err == nil && !x.Overwrite {
+		r.askWitnesses(x)
+	}
 	if err == nil && c.counts.UnderWay.Load() < maxUnderWay &&
 		(x.Overwrite && c.startQuickWrite(x, r) || !x.Overwrite && c.startQuickRead(x, r)) {
 		return

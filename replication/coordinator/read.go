@@ -341,6 +341,7 @@ func (r *reading) failure() error {
 
 // startRead starts a command that changes nothing.
 func (c *Coordinator) startRead(x *Call, r route) {
+	r.askWitnesses(x)
 	if !c.startQuickRead(x, r) {
 		c.startGeneralRead(x, r)
 	}
@@ -350,6 +351,7 @@ func (c *Coordinator) startGeneralRead(x *Call, r route) {
 	c.counts.Reads.Add(1)
 	x.Txn.TouchNow()
 	now := x.Txn.Now()
+	witnessed, weak := r.needsWitnesses(x), r.weak()
 	r.readInTurn(ownKeys(x.Txn), now, func(r result, err error) {
 		switch {
 		case r.logged && !x.beside:
@@ -358,6 +360,11 @@ func (c *Coordinator) startGeneralRead(x *Call, r route) {
 			var logged []record.Value
 			logged, err = r.ownLogged(r.keys)
 			r.show(logged)
+		case err != nil && err != errWaiting && witnessed && weak && !x.Collections && !x.beside:
+			err = errLogged // without a majority it comes back, and then needs only R owners
+		}
+		if err == nil && witnessed {
+			err = r.unwitnessed(x, now)
 		}
 		if err == nil {
 			err = r.uncertain(now)

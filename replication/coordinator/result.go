@@ -39,7 +39,8 @@ func (r *result) uncertain(now int64) error {
 	return nil
 }
 
-// certain reports whether what was found may be returned to a client. One of these must hold:
+// certain reports whether the plain record that was found may be returned to a client. An exact read needs more: see
+// unwitnessed. One of these must hold:
 //
 //   - A current owner has replied, or so many owners that every set of W owners includes one of them.
 //   - An owner that is catching up has replied, and there is a value. (Without a value, the owner may just lack it.)
