@@ -125,6 +125,7 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 	b.keys = c.keys
 	defer func() { c.row, c.args, c.keys, c.failed, c.joined = row, args, b.keys, false, false }()
 	if t.Logged() {
+		c.followTime(t)
 		if b.together(c, t) || t.Again() {
 			return
 		}
@@ -137,6 +138,13 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 		c.failed, c.hits, c.misses = false, 0, 0
 		c.decide(t)
 		m.end, m.failed, m.hits, m.misses = c.w.Len(), c.failed, c.hits, c.misses
+	}
+}
+
+// followTime gives the call the time of its transaction, which the log of a slot moves forward while the call waits.
+func (c *call) followTime(t *replica.Txn) {
+	if t.Now() > c.now {
+		c.now, c.wall = t.Now(), time.Now()
 	}
 }
 

@@ -431,6 +431,7 @@ func (c *call) Decide(t *replica.Txn) {
 
 // decide runs the handler of a command on keys, which may be one of several in a transaction.
 func (c *call) decide(t *replica.Txn) {
+	c.followTime(t)
 	for _, k := range c.keys {
 		if t.Corrupt(k) && !c.row.isMetaOnly(c.args) {
 			c.fail("ERR the value of a key is damaged: it does not match its checksum")

@@ -117,6 +117,20 @@ func (c *Clock) MilliAt(milli int64) int64 {
 	}
 }
 
+// Latest returns the latest time that expiry was based on, after moving it up to the times that the clock has observed.
+// So it is not before the time of another node that this one has heard of, unless that is more than MaxAhead ahead.
+// Latest does not read the node's time.
+func (c *Clock) Latest() int64 {
+	shown := c.MilliAt(0)
+	if observed := c.Last().Milli(); observed > shown && observed <= shown+MaxAhead {
+		return c.MilliAt(observed)
+	}
+	return shown
+}
+
+// Report returns a time for other nodes to observe. It is not before Last, nor before any time that expiry was based on.
+func (c *Clock) Report() HLC { return max(c.Last(), HLC(c.MilliAt(0))<<counterBits) }
+
 // SetKnown says whether the node's time is known. Initially it is. It must be known before an
 // expiry is set.
 func (c *Clock) SetKnown(known bool) {

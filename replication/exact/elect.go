@@ -75,7 +75,10 @@ func (s *slot) canvass(t task.Tasks, v *View, o *slotlog.Owners, term slotlog.Te
 		if id := ids[i]; id != v.Self && s.l.up(v, id) {
 			r := slotlog.Request{Kind: slotlog.Promise, Slot: s.n, Term: term, Number: life, Before: offered}
 			calls.Start(func(done func(*ballot)) {
-				s.l.ask(id, &r, func(a slotlog.Answer, err error) { done(&ballot{id, a, err}) })
+				s.l.ask(id, &r, func(a slotlog.Answer, err error) {
+					s.l.o.Store.Clock().Observe(a.Time())
+					done(&ballot{id, a, err})
+				})
 			})
 		}
 	}

@@ -227,6 +227,9 @@ func (x *item) end() {
 		s.accept(r)
 	}
 	x.answer.Tell(r, s.stateNow())
+	if r.Kind == slotlog.Promise {
+		x.answer.TellTime(s.l.o.Store.Clock().Report())
+	}
 	// The answer vouches for all that this node has, and an earlier delivery may not be durable yet.
 	s.pos = max(s.pos, x.pos)
 	x.pos, s.busy = s.pos, false

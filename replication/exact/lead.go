@@ -128,6 +128,7 @@ func (x *jobStep) begin() {
 	j, logged := (*Job)(x), x.s.l.logged
 	switch j.openJournal(); {
 	case j.Txn != nil:
+		j.s.l.now() // the job may have waited, and runs by the time that Bind finds
 		logged.Bind(j.Txn, j.binding, &j.journal)
 		logged.Run(j.Txn, x)
 	case j.op == opRemove:
@@ -212,14 +213,14 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		l.foresee(j, journal)
 	}
 	s, log := l.s, l.s.l
-	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole}
+	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole, Time: log.o.Store.Clock().Report()}
 	var few [4]*follower
 	to, stragglers, changes := few[:0], false, journal.Changes // the job may end as soon as it waits
 	s.mu.Lock()
 	l.seq++
 	seq := l.seq
 	if r.Before = s.state.Version; journal.Wrote {
-		r.Kind, r.Version, r.Body, r.Time = slotlog.Append, journal.Version, journal.Changes, log.o.Store.Clock().Last()
+		r.Kind, r.Version, r.Body = slotlog.Append, journal.Version, journal.Changes
 		if s.state.Version = r.Version; len(s.recent) > 0 {
 			r.Level = l.level(r.Version.N)
 		}

@@ -30,6 +30,7 @@ const (
 // reason is what a move knows of its job.
 type reason struct {
 	replaced uint64 // see Log.Sync
+	syncs    bool   // it is that of a plain write, whose value the log must take whatever its timestamp is
 	settles  bool   // its own write can settle the claims of keys that have no plain record
 }
 
@@ -39,7 +40,7 @@ func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
 	j.moves++
 	why := reason{settles: j.writes && j.moves == 1}
 	if j.op == opSync {
-		why.replaced = j.arg
+		why.replaced, why.syncs = j.arg, true
 	}
 	keys, needed := s.keysAhead(j, keys)
 	return turnFunc(func() {
@@ -101,7 +102,8 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reaso
 	}
 	group, standings, size := make([]engine.Key, 0, len(keys)), all[:0], 0
 	for i := range all {
-		if i < needed || !all[i].Settled {
+		waits := why.syncs && all[i].Claim.Deleted != 0 // a sync would take a value that the deletion hides
+		if i < needed || !all[i].Settled && !waits {
 			group, standings = append(group, keys[i]), append(standings, all[i]) // this overwrites only earlier ones
 			for _, v := range all[i].Plain.Values {
 				size += len(v.Value)
@@ -127,7 +129,10 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 		empty := why.settles && round == 0
 		for i := range claims {
 			claims[i] = all[i].Claim.Plan(&all[i].Plain, now, next)
-			empty = empty && claims[i].Value == nil && claims[i].Rest.IsZero()
+			if !why.syncs && all[i].Claim.Value == nil {
+				claims[i].DropHidden(now - log.o.ClaimLife.Milliseconds()/2)
+			}
+			empty = empty && claims[i].Value == nil && claims[i].Rest.IsZero() && claims[i].Deleted == 0
 		}
 		var stamp replica.Stamp
 		if empty { // it must not count until these claims are covered

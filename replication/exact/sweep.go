@@ -9,6 +9,7 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/replication/task"
+	"github.com/rldb/rldb/ring"
 )
 
 const (
@@ -29,6 +30,9 @@ func (l *Log) sweepLoop() {
 		v, now, began := l.current(), l.now(), t.Now()
 		if v == nil || !l.On() {
 			continue
+		}
+		if l.apart(v) {
+			l.logged.KeepDeletions(now)
 		}
 		if e := l.epoch.Load(); e != epoch || round%surveyTicks == 0 { // this node may have become their primary
 			for _, n := range others {
@@ -55,6 +59,12 @@ func (l *Log) sweepLoop() {
 		})
 		pause = max(l.tick, t.Now()-began)
 	}
+}
+
+// apart reports whether other members may have plain writes that this node has not got.
+func (l *Log) apart(v *View) bool {
+	away := func(id ring.ID) bool { return !l.up(v, id) }
+	return !l.o.Store.Status().Current() || slices.ContainsFunc(v.Members, away)
 }
 
 // dueSlot is a slot with the spaces in which something may be due.

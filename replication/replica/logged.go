@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"encoding/binary"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -70,6 +69,7 @@ type Logged struct {
 	anyDue  dueTime                  // of all slots
 	claims  atomic.Int64
 	garbage atomic.Int64 // removed collections that still have pages
+	apart   atomic.Int64 // see KeepDeletions
 
 	appliers, settlers, plainRuns sync.Pool // of *applier, *settler and *plainRun
 }
@@ -227,7 +227,7 @@ func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
 	case space == garbageSpace:
 		return 0
 	case space == claimSpace:
-		return int64(binary.LittleEndian.Uint64(m[:])) + l.life
+		return l.claimDue(m)
 	case space == loggedSpace || space < Databases:
 		return l.store.dueAt(shownOf(&m))
 	}

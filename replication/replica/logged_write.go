@@ -47,9 +47,11 @@ type Binding struct {
 // Binding returns what Bind and Unbind need. It must be called before the transaction has run.
 func (t *Txn) Binding(step Step) Binding { return Binding{t.eng.Mode, len(t.eng.Keys), step} }
 
-// Bind prepares a transaction of the replicated store for a run by Run, also for another one.
+// Bind prepares a transaction of the replicated store for a run by Run, also for another one. It moves the transaction's
+// time forward, so that it is not before that of any earlier run.
 func (l *Logged) Bind(t *Txn, b Binding, j *Journal) {
 	t.rebind(l.store, b)
+	t.now = max(t.now, l.store.clock.Latest())
 	if t.journal, j.l, j.blind = j, l, b.mode == MetaOnly; j.blind {
 		t.eng.Mode = Write // edits need the old values
 	}
@@ -130,7 +132,8 @@ func (j *Journal) admit(t *Txn, i int) (ok bool) {
 		return ok
 	}
 	if j.Stamp.isOn(claim.Meta) && j.l.isYoung(claim.Meta, t.now) {
-		claim.Meta[movingAt], j.stamped = 0, true
+		clear(claim.Meta[movingAt:])
+		j.stamped = true
 	}
 	logged, ok := j.l.settled(&t.eng, k, &t.eng.Old[i], &claim, t.now, j.Patient)
 	if ok && !logged {
@@ -161,8 +164,8 @@ func (l *Logged) settled(e *engine.Txn, k engine.Key, value, claim *engine.Entry
 	if r, err := record.Decode(value.Value); err == nil && d.HLC <= r.Dot.HLC {
 		return true, true // it is a sibling
 	}
-	c, _ := slotlog.DecodeClaim(claim.Value)
-	return c.Rest.Vector.Has(d), true
+	c := claimOf(claim)
+	return c.Rest.Vector.Has(d) || c.Hides(&w.Values[0]), true
 }
 
 // peek returns the entry with the name of k in another space.
@@ -204,7 +207,7 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	var c slotlog.Claim
 	switch {
 	case j.settles != nil:
-		c.Rest = j.settles[i].Rest
+		c.Rest, c.Deleted = j.settles[i].Rest, j.settles[i].Deleted
 	case action == engine.Keep, exists && e.Old[i].Found && !j.blind:
 		if !j.stamped {
 			return true
@@ -214,13 +217,16 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 		}
 	default:
 		old, ok := j.l.peek(e, k, claimSpace)
-		if c, _ = slotlog.DecodeClaim(old.Value); !ok || !j.dropSiblings(t, k, &c, exists) {
+		if c = claimOf(&old); !ok || !j.dropSiblings(t, k, &c, exists) {
 			return false
 		}
 		c.Moving = false
+		if !exists && e.Old[i].Found {
+			c.Deleted = max(c.Deleted, deletionTime(&e.Old[i], t.now))
+		}
 		// The claim stays if it still says what is needed. Without a rest, it is needless beside a value.
 		if same := bytes.Equal(c.Append(nil), old.Value); exists && (!old.Found && c.Rest.IsZero() || same && !c.Rest.IsZero()) ||
-			!exists && same && j.l.trusts(old.Meta, t.now+j.l.life/3) {
+			!exists && same && c.Deleted == deletedAt(old.Meta) && j.l.trusts(old.Meta, t.now+j.l.life/3) {
 			return true
 		}
 	}
@@ -242,8 +248,7 @@ func (j *Journal) dropSiblings(t *Txn, k engine.Key, c *slotlog.Claim, exists bo
 		return ok
 	}
 	if d := w.Values[0].Dot; j.blind || !exists && (c.Rest.Vector.Has(d) || d.HLC.Milli() < t.now-j.l.life) {
-		all := record.Merge(w, &c.Rest)
-		c.Rest = all.Delete(record.Dot{Actor: slotlog.Mover, HLC: j.l.store.clock.After(all.Vector.Max(), t.now)})
+		j.l.dropValues(c, w, t.now)
 	}
 	return true
 }
@@ -327,7 +332,8 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 		for i := range all {
 			claim, ok := l.peek(e, keys[i], claimSpace)
 			if ok {
-				all[i].Claim, _ = slotlog.DecodeClaim(bytes.Clone(claim.Value))
+				claim.Value = bytes.Clone(claim.Value)
+				all[i].Claim = claimOf(&claim)
 				all[i].Settled, ok = l.settled(e, keys[i], &e.Old[i], &claim, now, true)
 			}
 			if !ok {
@@ -409,8 +415,9 @@ func (s *settler) Done(t *Txn) {
 
 // Remove runs the write that removes entries that are due and are no keys: claims, and pages of removed collections.
 func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position, error)) {
-	l.write(MetaOnly, slices.Clone(keys), j, func(e *engine.Txn) bool {
+	l.write(Write, slices.Clone(keys), j, func(e *engine.Txn) bool {
 		now := l.store.clock.Milli()
+		j.rests = nil
 		for i := range keys {
 			switch old := e.Old[i]; {
 			case !old.Found || l.dueOf(keys[i].Space, old.Meta) > now:
@@ -419,7 +426,9 @@ func (l *Logged) Remove(keys []engine.Key, j *Journal, done func(engine.Position
 					return false
 				}
 			case keys[i].Space == claimSpace && !isMoving(old.Meta):
-				e.New[i].Action = engine.Delete
+				if !j.removeClaim(e, i, now) {
+					return false
+				}
 			}
 		}
 		return true

@@ -24,12 +24,16 @@ type Claim struct {
 	Moving bool
 	Value  *record.Value    // that the key gets when the claim is settled; nil: it stays as it is
 	Rest   record.Versioned // the plain record from then on
+
+	// Deleted is when the log has deleted the key's value, in Unix ms, or 0. Earlier plain values that arrive later, from
+	// nodes without a majority, do not count. It is not part of the encoding.
+	Deleted int64
 }
 
 // Plan returns the moving claim that follows c, given the key's plain record. The zero Claim stands for none. next
 // returns a new time above floor.
 func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.HLC) record.HLC) Claim {
-	to := Claim{Moving: true, Value: c.Value, Rest: record.Merge(plain, &c.Rest)}
+	to := Claim{Moving: true, Value: c.Value, Rest: record.Merge(plain, &c.Rest), Deleted: c.Deleted}
 	if c.outdated(plain) {
 		to.Value = nil
 	}
@@ -46,6 +50,17 @@ func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.
 		to.Rest.Values = siblings
 	}
 	return to
+}
+
+// Hides reports whether the log has deleted the key after a plain value was written.
+func (c *Claim) Hides(v *record.Value) bool { return v.Dot.HLC.Milli() < c.Deleted }
+
+// DropHidden makes a claim that Plan has just made remove the plain values without taking one, if the deletion hides them.
+// They must have been written before a time, because a SET that is still under way must take effect.
+func (c *Claim) DropHidden(before int64) {
+	if c.Value != nil && c.Hides(c.Value) && c.Value.Dot.HLC.Milli() < before {
+		c.Value, c.Rest.Values = nil, nil
+	}
 }
 
 // Covers reports whether a moving claim has seen all that an owner's plain record says.

@@ -91,6 +91,16 @@ func (a *Answer) Tell(r *Request, s State) {
 	a.State = s
 }
 
+// TellTime adds the time of the owner's clock to the answer to a Promise. Each command of an earlier term has shown its
+// time to a quorum, so a new leader that observes its voters' times never goes back behind it.
+func (a *Answer) TellTime(t record.HLC) { a.Body = binary.LittleEndian.AppendUint64(nil, uint64(t)) }
+
+// Time returns what TellTime has added, or 0 if the owner's version does not tell it.
+func (a *Answer) Time() record.HLC {
+	r := NewReader(a.Body)
+	return record.HLC(r.Fixed())
+}
+
 // Append appends the encoding of a: the status, the flags, and the state and the body unless both are empty.
 func (a *Answer) Append(b []byte) []byte {
 	more := a.State != State{} || len(a.Body) > 0

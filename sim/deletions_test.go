@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// TestLaterWriteWinsAfterASplit cuts five nodes into two and three. The minority takes a SET, and the majority other
+// commands before and after that. The split may last longer than a claim lives.
+func TestLaterWriteWinsAfterASplit(t *testing.T) {
+	const key = "key"
+	expiring := func() *operation {
+		o := op(swap, key, "brief")
+		o.ttl = 100 * time.Millisecond
+		return o
+	}
+	for _, lasts := range []time.Duration{0, 3 * quiet} {
+		for _, x := range []struct {
+			name          string
+			first         *operation
+			before, after []*operation
+			want          string
+		}{
+			{"DEL of a plain key", op(set, key, "old"), nil, []*operation{op(del, key)}, "nil"},
+			{"DEL of a logged key", op(swap, key, "old"), nil, []*operation{op(del, key)}, "nil"},
+			{"DEL of a set", op(del, key), []*operation{op(grow, key, "old")}, []*operation{op(del, key)}, "nil"},
+			{"a write that expires", op(swap, key, "old"), nil, []*operation{expiring()}, "nil"},
+			{"a later write", op(swap, key, "old"), nil, []*operation{op(swap, key, "new")}, "new"},
+			{"an earlier DEL", op(swap, key, "old"), []*operation{op(del, key)}, []*operation{op(del, key)}, "minority"},
+			{"an earlier write that expires", op(swap, key, "old"), []*operation{expiring()}, nil, "minority"},
+		} {
+			t.Run(fmt.Sprint(x.name, "/", lasts), func(t *testing.T) {
+				onStage(t, layout{nodes: 5, n: 3, sloppy: true}, func(s stage) {
+					owners := s.ownersOf(key)
+					s.must(x.first, owners[0])
+					s.cutOff(owners[2], s.strangers(key)[0])
+					for _, o := range x.before {
+						s.must(o, owners[0])
+					}
+					s.wait(10 * time.Millisecond)
+					s.must(op(set, key, "minority"), owners[2])
+					s.wait(10 * time.Millisecond)
+					for _, o := range x.after {
+						s.must(o, owners[0])
+					}
+					s.wait(200*time.Millisecond + lasts)
+					s.want(op(get, key), owners[0], "nil", "new") // this renews an old claim
+					s.wait(lasts)
+					s.reunite()
+					s.wantEverywhere(key, x.want)
+					s.checkTidy()
+					s.wantEverywhere(key, x.want)
+				})
+			})
+		}
+	}
+}
+
+// TestSetAfterADeletionWithASlowClock checks that timestamps decide nothing while there is a majority.
+func TestSetAfterADeletionWithASlowClock(t *testing.T) {
+	onStage(t, layout{nodes: 3, n: 3, sloppy: true}, func(s stage) {
+		const key = "key"
+		owners := s.ownersOf(key)
+		s.must(op(swap, key, "old"), owners[0])
+		s.wait(800 * time.Millisecond)
+		owners[2].process.time.last.Offset -= 700 * time.Millisecond // until its next step
+		s.holdLogs(owners[2])
+		s.must(op(del, key), owners[0])
+		s.must(op(set, key, "new"), owners[2])
+		s.heal()
+		s.wantEverywhere(key, "new")
+	})
+}
