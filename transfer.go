@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -137,7 +138,27 @@ func (m *mover) parse(name string, args []string) error {
 		return fmt.Errorf("it needs one argument, not %d; see rldb %s --help", len(places), name)
 	}
 	m.place = places[0]
-	return nil
+	return checkPlace(name, m.place)
+}
+
+var (
+	// remotePlace matches a URL, also with one slash, and HOST:/PATH. A name with a time of day in it does not match.
+	remotePlace = regexp.MustCompile(`^[^/]+:/`)
+	redisURL    = regexp.MustCompile(`^(?i:rediss?|unix)://`)
+)
+
+// checkPlace refuses an argument that names remote storage, because it would be taken for a local path. The error does not
+// quote it, because it may have a password.
+func checkPlace(name, place string) error {
+	if !remotePlace.MatchString(place) || name == "import" && redisURL.MatchString(place) {
+		return nil
+	}
+	advice := map[string]string{
+		"import":  "it reads only local files, and a Redis at redis://, rediss:// or unix://. Download the file, or pipe it into rldb import -",
+		"backup":  "it writes only to a local directory. Upload that afterwards, or pipe rldb backup - into the upload. The node is named with --from",
+		"restore": "it reads only local files. Download them, or pipe a file into rldb restore -. The node is named with --to",
+	}
+	return fmt.Errorf("the argument looks like a URL, but %s. For a local path of that name, begin with ./", advice[name])
 }
 
 // options returns those for a URL. variable names the password in the environment.
@@ -218,7 +239,7 @@ func (m *mover) importKeys() error {
 		return err
 	case m.place == "-":
 		return m.take(transfer.Pipe(os.Stdin))
-	case strings.Contains(m.place, "://"):
+	case redisURL.MatchString(m.place):
 		from, err := m.options(m.place, "REDISCLI_AUTH")
 		if err != nil || m.compare {
 			return m.take(transfer.Redis(m.ctx, from), err)
@@ -232,6 +253,7 @@ func (m *mover) importKeys() error {
 	if err != nil {
 		return err
 	}
+	transfer.CheckWholeLog(m.place, m.report)
 	if files == nil {
 		return m.take(transfer.File(m.place))
 	}

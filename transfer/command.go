@@ -110,13 +110,16 @@ func (c *command) find(from int, options ...string) int {
 	return 0
 }
 
-// expiryAt returns the position of the time in Unix ms at which the command lets its key expire, or 0.
-func (c *command) expiryAt() int {
-	switch at := c.find(3, "PXAT", "ABSTTL"); {
-	case c.name == "PEXPIREAT" && len(c.words) > 2, c.name == "RESTORE" && at > 3 && c.number(2) != 0:
-		return 2
-	case c.name == "SET" && at > 0 && at+1 < len(c.words):
-		return at + 1
+// firstKey returns the word that is most likely the command's first key, for a finding.
+func (c *command) firstKey() []byte {
+	switch c.name {
+	case "MSETEX", "XGROUP", "BITOP", "LMPOP", "ZMPOP", "PFDEBUG":
+		return c.word(2)
+	case "EVAL", "EVALSHA", "FCALL":
+		if c.number(2) == 0 {
+			return nil
+		}
+		return c.word(3)
 	}
-	return 0
+	return c.word(1)
 }

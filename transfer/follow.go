@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/ring"
 )
 
 // ErrWritten means that clients were still writing to Redis when the following ended.
@@ -25,7 +26,8 @@ type follower struct {
 	*mirror
 	options *redis.Options
 	link    *link
-	applied atomic.Int64 // the offset up to which rldb has the stream
+	applied atomic.Int64     // the offset up to which rldb has the stream
+	evicted map[string]int64 // by the nodes of rldb before the import
 
 	// The goroutine that reads the link sends its commands to arrived. Then it sets broken, and closes arrived.
 	arrived chan command
@@ -50,6 +52,11 @@ func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, mer
 		return fmt.Errorf("%s: %w", from.Addr, err)
 	}
 	defer f.disconnect()
+	if f.shard != nil && f.shard.size() < ring.Slots {
+		r.say("Redis has %d of the %d slots of its cluster. Each other primary needs an import of its own: "+
+			"start them all before you end one", f.shard.size(), ring.Slots)
+	}
+	f.evicted = to.evictions(ctx)
 	if err := f.copy(); err != nil {
 		return err
 	}
@@ -165,10 +172,14 @@ func (f *follower) follow(ctx context.Context) error {
 			continue
 		}
 		asked = time.Now()
-		end, err := f.sourceOffset()
+		if err := f.checkSlots(); err != nil && !passing(err) {
+			return err
+		}
+		at, err := f.sourcePosition()
 		if err != nil { // the link notices that, too
 			continue
 		}
+		end := at.offset
 		recent, behind := end-cmp.Or(before, end), max(end-f.applied.Load(), 0)
 		switch before = end; {
 		case !told && behind <= max(caughtUp, recent):
@@ -191,37 +202,61 @@ func (f *follower) clearDoubts() error {
 		return nil
 	}
 	for _, addr := range f.to.hanging(f.ctx) {
-		f.report.Faults++
-		fmt.Fprintf(f.report.Findings, "%s does not answer, and may repeat old writes when it continues: kill it before you switch over\n", addr)
+		f.report.Finding(addr + " does not answer, and may repeat old writes when it continues: kill it before you switch over")
 	}
 	maps.Copy(f.stale, f.to.doubted)
 	return f.settle()
 }
 
+// drain applies all that Redis has now, and returns that position.
+func (f *follower) drain() (position, error) {
+	end, err := f.sourcePosition()
+	if err == nil && end.offset < f.offset {
+		err = fmt.Errorf("its offset %d is below the %d bytes that it has sent, so it has restarted or is another server", end.offset, f.offset)
+	}
+	for err == nil && f.applied.Load() < end.offset {
+		err = f.step(f.ctx)
+	}
+	if err != nil {
+		return end, fmt.Errorf("cannot get the last writes of Redis: %w", err)
+	}
+	return end, nil
+}
+
 // finish applies all that Redis has now, and checks that nothing more comes.
 func (f *follower) finish() error {
-	var before int64
-	for round := range 2 {
-		if before = f.writes; round == 1 {
-			quiet := time.After(quietTime)
-			if err := f.clearDoubts(); err != nil {
-				return err
-			}
-			<-quiet
+	if _, err := f.drain(); err != nil {
+		return err
+	}
+	before, quiet := f.writes, time.Now().Add(quietTime)
+	if err := f.clearDoubts(); err != nil {
+		return err
+	}
+	for time.Now().Before(quiet) {
+		if err := f.step(f.ctx); err != nil {
+			return err
 		}
-		end, err := f.sourceOffset()
-		for err == nil && f.applied.Load() < end {
-			err = f.step(f.ctx)
-		}
-		if err != nil {
-			return fmt.Errorf("cannot get the last writes of Redis: %w", err)
-		}
+	}
+	end, err := f.drain()
+	if err != nil {
+		return err
+	}
+	if err := f.checkSlots(); err != nil {
+		return err
 	}
 	if f.writes > before {
 		return ErrWritten
 	}
 	if err := f.copyReadCounts(); err != nil {
 		return err
+	}
+	if end.detached {
+		f.report.Finding("Redis is a replica that has lost its primary. rldb has all writes of the replica, but the primary may have had more")
+	}
+	f.reportEvictions(f.evicted)
+	if f.report.Faults > 0 {
+		f.report.say("the import has ended with findings: %d writes, %d keys copied again", f.writes, f.recopied)
+		return nil
 	}
 	f.report.say("rldb has all writes of Redis: %d writes, %d keys copied again", f.writes, f.recopied)
 	return nil

@@ -27,7 +27,13 @@ const (
 
 // Load stores the keys of a source.
 func Load(ctx context.Context, to *Server, r *Report, from Source) error {
-	return (&loader{ctx: ctx, to: to, report: r}).all(from)
+	l := &loader{ctx: ctx, to: to, report: r}
+	evicted := to.evictions(ctx)
+	if err := l.all(from); err != nil {
+		return err
+	}
+	l.reportEvictions(evicted)
+	return nil
 }
 
 func (l *loader) all(from Source) error {

@@ -1,14 +1,17 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"hash/maphash"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/ring"
 )
 
 // mirror repeats the writes of Redis at rldb. Wherever that might give another result, it copies the keys again instead:
@@ -19,7 +22,11 @@ type mirror struct {
 	loader
 	source *Server
 	specs  keySpecs
+	shard  *shard // nil: Redis is no node of a cluster
 	merges bool
+
+	needsInfo bool            // see positionCommand
+	unknown   map[string]bool // commands that rldb does not have, and that were reported
 
 	database int
 	offset   int64 // of the end of the last command
@@ -52,8 +59,12 @@ const expiryMargin = 5000
 
 func newMirror(ctx context.Context, source *Server, l loader, merges bool) (*mirror, error) {
 	specs, err := readKeySpecs(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	shard, err := readShard(ctx, source)
 	return &mirror{
-		loader: l, source: source, specs: specs, merges: merges, seed: maphash.MakeSeed(),
+		loader: l, source: source, specs: specs, shard: shard, merges: merges, seed: maphash.MakeSeed(), unknown: map[string]bool{},
 		expiries: map[uint64]int64{}, ahead: map[place]int64{}, stale: map[place]bool{}, claimed: map[place]bool{},
 	}, err
 }
@@ -109,6 +120,10 @@ func (m *mirror) take(c *command) error {
 		return errors.New("a client has sent Redis SWAPDB, which cannot be followed: empty rldb, and import again")
 	case "FLUSHALL", "FLUSHDB", "FUNCTION", "SCRIPT":
 		return m.everywhere(c)
+	case "RESTORE-ASKING":
+		if m.shard != nil { // otherwise a node of a cluster has sent the key to this Redis
+			return errSlotMoves(ring.Slot(c.word(1)))
+		}
 	}
 	for _, part := range split(c) {
 		keys, err := m.specs.keysOf(m.ctx, m.source, &part, m.database)
@@ -154,7 +169,7 @@ func (m *mirror) plan(c *command, keys []place) {
 		m.distrust(keys)
 		return
 	}
-	switch at := c.expiryAt(); {
+	switch at := c.expiry().at; {
 	case len(keys) == 0:
 	case c.name == "DEL", c.name == "UNLINK":
 		m.expires(keys[0], deleted)
@@ -175,18 +190,19 @@ func (m *mirror) plan(c *command, keys []place) {
 
 // replaces reports whether the result of a command does not depend on the old value and expiry of its key.
 func (c *command) replaces() bool {
-	return c.name == "DEL" || c.name == "UNLINK" || c.name == "SET" && c.find(3, "NX", "XX", "KEEPTTL", "IFEQ") == 0
+	return c.name == "DEL" || c.name == "UNLINK" || c.name == "SET" && c.find(3, "NX", "XX", "KEEPTTL", "IFEQ", "IFNE", "IFDEQ", "IFDNE") == 0
 }
 
-// inexact reports whether a command sets an expiry that depends on the time or on another key, or may use keys that it
-// does not name.
+// inexact reports whether the expiries after a command are unknown, or the command may use keys that it does not name.
+// The mirror notes only an expiry of one key that is set for certain, in Unix ms.
 func (c *command) inexact() bool {
 	switch c.name {
-	case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "GETEX", "RESTORE", "RESTORE-ASKING", "RENAME", "RENAMENX", "COPY", "MOVE",
-		"EVAL", "EVALSHA", "SORT":
+	case "GETEX", "RESTORE", "RESTORE-ASKING", "RENAME", "RENAMENX", "COPY", "MOVE", "EVAL", "EVALSHA", "SORT":
 		return true
 	}
-	return c.name == "SET" && c.find(3, "EX", "PX", "EXAT") > 0
+	e := c.expiry()
+	noted := e.absolute && e.unit == 1 && (c.name == "SET" || c.name == "PEXPIREAT")
+	return e.at > 0 && !noted
 }
 
 func (m *mirror) distrust(keys []place) {
@@ -208,6 +224,9 @@ func (m *mirror) repeat() {
 		if r.err != nil && len(r.keys) == 0 {
 			m.report.fault(r.database, nil, fmt.Sprintf("%s was left out: %v", r.args[0], r.err))
 		}
+		if hasCode(r.err, "ERR unknown command") && len(r.keys) > 0 {
+			m.noteUnknown(fmt.Sprintf("%s", r.args[0]), r.keys[0])
+		}
 		if r.err != nil || late || slices.ContainsFunc(r.keys, func(p place) bool { return failed[p] }) {
 			for _, p := range r.keys {
 				failed[p], m.stale[p] = true, true
@@ -217,6 +236,15 @@ func (m *mirror) repeat() {
 	}
 	if m.repeats = nil; passed {
 		m.to.refresh(m.ctx)
+	}
+}
+
+// noteUnknown names a command that rldb does not have, once. The copy of its key is a finding if it is not whole.
+func (m *mirror) noteUnknown(name string, p place) {
+	name = strings.ToUpper(name)
+	if !m.unknown[name] {
+		m.unknown[name] = true
+		m.report.say("database %d, key %.300q: rldb has no command %.100q, so its keys are copied from Redis instead", p.database, p.name, name)
 	}
 }
 
@@ -260,25 +288,16 @@ const copiesAtOnce = 256
 
 // copyAgain reads some keys from Redis, each with the offset at which it has that value, and stores them.
 func (m *mirror) copyAgain(places []place) error {
-	var ops []*op
-	for _, p := range places {
-		expiry := []any{"PEXPIRETIME", p.name}
-		if !m.specs.has("PEXPIRETIME") {
-			expiry[0] = "PTTL"
+	var copies []keyCopy
+	err := m.source.retry(m.ctx, func() (err error) {
+		copies, err = m.readCopies(places)
+		if hasCode(err, "MOVED", "ASK", "TRYAGAIN") {
+			return cmp.Or(m.checkSlots(), err)
 		}
-		for _, args := range [][]any{{"MULTI"}, {"DUMP", p.name}, expiry, {"TIME"}, {"ROLE"}, {"EXEC"}} {
-			ops = append(ops, &op{database: p.database, args: args})
-		}
-	}
-	err := m.source.retry(m.ctx, func() error {
-		m.source.send(m.ctx, ops, true)
-		if i := slices.IndexFunc(ops, func(o *op) bool { return o.err != nil }); i >= 0 {
-			return ops[i].err
-		}
-		return nil
+		return err
 	})
-	for i := 0; i < len(places) && err == nil; i++ {
-		err = m.store(places[i], ops[6*i+5].reply)
+	for i := 0; i < len(copies) && err == nil; i++ {
+		err = m.store(places[i], copies[i])
 	}
 	if err != nil {
 		return fmt.Errorf("cannot copy keys of Redis again: %w", err)
@@ -286,37 +305,69 @@ func (m *mirror) copyAgain(places []place) error {
 	return nil
 }
 
-// store stores a key as the transaction of copyAgain has returned it.
-func (m *mirror) store(p place, reply any) (err error) {
+// keyCopy is a key of Redis at a position of the stream.
+type keyCopy struct {
+	position
+	replies any // to DUMP, to PEXPIRETIME or PTTL, and to TIME
+}
+
+// readCopies reads each key in a transaction of its own.
+func (m *mirror) readCopies(places []place) ([]keyCopy, error) {
+	var ops, execs []*op
+	for _, p := range places {
+		expiry := []any{"PEXPIRETIME", p.name}
+		if !m.specs.has("PEXPIRETIME") {
+			expiry[0] = "PTTL"
+		}
+		for _, args := range [][]any{{"MULTI"}, {"DUMP", p.name}, expiry, {"TIME"}, m.positionCommand(), {"EXEC"}} {
+			ops = append(ops, &op{database: p.database, args: args})
+		}
+		execs = append(execs, ops[len(ops)-1])
+	}
+	m.source.send(m.ctx, ops, true)
+	if i := slices.IndexFunc(ops, func(o *op) bool { return o.err != nil }); i >= 0 {
+		return nil, ops[i].err
+	}
+	copies := make([]keyCopy, len(execs))
+	for i, o := range execs {
+		if err, failed := item(o.reply, 0).(error); failed { // it must not pass for a missing key
+			return nil, fmt.Errorf("DUMP of key %.100q: %w", places[i].name, err)
+		}
+		at, err := parsePosition(item(o.reply, 3))
+		if err != nil {
+			return nil, err
+		}
+		if at.offset < 0 {
+			m.needsInfo = true
+			return m.readCopies(places)
+		}
+		copies[i] = keyCopy{at, o.reply}
+	}
+	return copies, nil
+}
+
+// store stores the copy of a key.
+func (m *mirror) store(p place, c keyCopy) (err error) {
 	k := &rdb.Key{Database: p.database, Name: []byte(p.name)}
-	if at := as[int64](item(reply, 1)); at >= 0 && m.specs.has("PEXPIRETIME") {
+	if at := as[int64](item(c.replies, 1)); at >= 0 && m.specs.has("PEXPIRETIME") {
 		k.ExpireAt = at
 	} else if at >= 0 {
-		k.ExpireAt = at + milliOf(item(reply, 2))
+		k.ExpireAt = at + milliOf(item(c.replies, 2))
 	}
-	offset, ok := offsetOf(item(reply, 3))
-	if !ok {
-		return fmt.Errorf("ROLE has returned %v", item(reply, 3))
-	}
-	m.ahead[p] = offset
+	m.ahead[p] = c.offset
 	m.recopied++
-	if payload, exists := item(reply, 0).(string); exists {
+	if payload, exists := item(c.replies, 0).(string); exists {
 		if k.Value, err = rdb.Restore([]byte(payload), now()); err != nil {
 			k.Value = rdb.Value{Type: rdb.Module, Lost: err.Error()}
 		}
 	}
-	if m.expires(p, k.ExpireAt); k.Empty() {
+	switch {
+	case !k.Empty():
+		m.expires(p, k.ExpireAt)
+	case c.replica: // it hides a key that has expired, although a renewal by its primary may be on the way
+		m.expires(p, 1)
+	default:
 		m.expires(p, deleted)
 	}
 	return m.add(k)
-}
-
-// sourceOffset returns the end of the stream that Redis has written.
-func (m *mirror) sourceOffset() (int64, error) {
-	reply, err := m.source.client(m.source.options.Addr, 0).Do(m.ctx, "ROLE").Result()
-	offset, ok := offsetOf(reply)
-	if err == nil && !ok {
-		err = fmt.Errorf("ROLE has returned %v", reply)
-	}
-	return offset, err
 }

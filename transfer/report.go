@@ -41,6 +41,12 @@ func (r *Report) fault(database int, name []byte, text string) {
 	fmt.Fprintf(r.Findings, "database %d, key %.300q: %s\n", database, name, quoted[1:len(quoted)-1])
 }
 
+// Finding reports a finding. The text must be one line.
+func (r *Report) Finding(text string) {
+	r.Faults++
+	fmt.Fprintln(r.Findings, text)
+}
+
 // count counts a key that was handled. verb says how.
 func (r *Report) count(verb string, size int) {
 	if r.keys, r.bytes = r.keys+1, r.bytes+int64(size); r.due() {

@@ -75,14 +75,6 @@ func item(reply any, i int) any {
 	return nil
 }
 
-// offsetOf returns the offset of the replication in a reply to ROLE.
-func offsetOf(role any) (offset int64, ok bool) {
-	if offset, ok = item(role, 1).(int64); !ok { // it is a replica itself
-		offset, ok = item(role, 4).(int64)
-	}
-	return offset, ok
-}
-
 // milliOf returns a reply to TIME in Unix ms.
 func milliOf(reply any) int64 {
 	seconds, _ := strconv.ParseInt(as[string](item(reply, 0)), 10, 64)

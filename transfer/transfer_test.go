@@ -119,6 +119,9 @@ func TestPlan(t *testing.T) {
 		"PEXPIREAT n 5;PERSIST n":                   "[PEXPIREAT] [n]",
 		"SET n v PXAT 99999999999999;PERSIST n":     "[SET PERSIST] []",
 		"SETEX n 9 v;RPOPLPUSH n m;INCR m":          "[] [m n]",
+		"MSETEX 1 n v PXAT 5;PERSIST 1":             "[] [1]", // the test takes each first word for the key
+		"INCREX n PXAT 5;PERSIST n":                 "[] [n]",
+		"SET old v IFNE w":                          "[] [old]",
 		"INCR copied":                               "[] []",
 		"RPOPLPUSH copied m":                        "[] [copied m]",
 		"MSET n 1 copied 2;DEL n m":                 "[SET DEL DEL] []",
@@ -268,7 +271,7 @@ func FuzzDecoders(f *testing.F) {
 	f.Add("a h:1@2 master - 0 0 1 connected 0-5")
 	f.Add(string((&listed{name: "k"}).append(nil)))
 	f.Fuzz(func(t *testing.T, text string) {
-		if c, err := readCommand(bufio.NewReader(strings.NewReader(text))); err == nil && (c.size > len(text) || c.expiryAt() >= len(c.words)) {
+		if c, err := readCommand(bufio.NewReader(strings.NewReader(text))); err == nil && (c.size > len(text) || c.expiry().at >= len(c.words)) {
 			t.Errorf("%+v", c)
 		}
 		if names, _ := parseManifest(text); slices.ContainsFunc(names, func(s string) bool { return len(s) > 1 && strings.Contains(s, "/") }) {
