@@ -16,7 +16,7 @@ const module = "github.com/rldb/rldb"
 // layers are the packages of this module that each package may import, as docs/architecture.md
 // explains, and why it may not import more. Packages that are not listed fail the test.
 var layers = map[string]struct{ may, why string }{
-	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics record
+	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics rdb record
 		replication/peer replication/replica resp system transfer uring`,
 		"main wires everything"},
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact

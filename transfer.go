@@ -33,11 +33,15 @@ Copies the keys of Redis into a running node or its cluster. SOURCE is one of:
   --compare   change nothing, and list the keys that differ
 `
 
-const backupHelp = `Usage: rldb backup DIR|- [--from URL]
+const backupHelp = `Usage: rldb backup DIR|- [--from URL | --dir DATADIR]
 
 Saves the keys of a running node or its cluster. The first back-up in a directory
 has all keys, and each later one what has changed. - writes an RDB file with all
 keys to standard output.
+
+  --dir DATADIR  read the data directory of a stopped node instead, and change
+                 nothing in it. DIR must have no back-ups yet. The directory of a
+                 member has only its slots, and may lack recent writes.
 `
 
 const restoreHelp = `Usage: rldb restore DIR|FILE|- [--to URL] [--merge]
@@ -53,7 +57,8 @@ URL is redis://[USER:PASSWORD@]HOST:PORT, rediss://… for TLS, or unix://PATH. 
 default is redis://127.0.0.1:6379. A password may also be in RLDB_REQUIREPASS,
 and that of Redis in REDISCLI_AUTH. For TLS: --cacert FILE, --cert FILE, --key FILE.
 
-Exit status: 0 if all is well, 1 if keys were not taken or differ, 2 after a failure.
+Exit status: 0 if all is well, 1 if keys were not taken, are damaged or differ,
+2 after a failure.
 `
 
 // mover is "rldb import", "rldb backup" or "rldb restore".
@@ -64,6 +69,7 @@ type mover struct {
 	report         *transfer.Report
 	rldb           *transfer.Server
 	place, node    string // the argument, and the URL of rldb
+	dataDir        string // of a stopped node that is read instead
 	merge, compare bool
 	ca, cert, key  string
 }
@@ -91,11 +97,7 @@ func move(src conf.Sources, stdout, stderr io.Writer) int {
 		return 0
 	}
 	if err == nil {
-		m.rldb, err = m.connect(m.node)
-	}
-	if err == nil {
-		defer m.rldb.Close()
-		err = movers[name].run(m)
+		err = m.run(name)
 	}
 	switch {
 	case err != nil && ctx.Err() != nil && !errors.Is(err, transfer.ErrWritten):
@@ -111,6 +113,18 @@ func move(src conf.Sources, stdout, stderr io.Writer) int {
 	return 2
 }
 
+func (m *mover) run(name string) (err error) {
+	if m.dataDir != "" {
+		return m.backUpStopped()
+	}
+	m.rldb, err = m.connect(m.node)
+	if err != nil {
+		return err
+	}
+	defer m.rldb.Close()
+	return movers[name].run(m)
+}
+
 func (m *mover) parse(name string, args []string) error {
 	fs := flag.NewFlagSet(name, flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
@@ -118,7 +132,9 @@ func (m *mover) parse(name string, args []string) error {
 	fs.StringVar(&m.ca, "cacert", "", "")
 	fs.StringVar(&m.cert, "cert", "", "")
 	fs.StringVar(&m.key, "key", "", "")
-	if name != "backup" {
+	if name == "backup" {
+		fs.StringVar(&m.dataDir, "dir", "", "")
+	} else {
 		fs.BoolVar(&m.merge, "merge", false, "")
 	}
 	if name == "import" {
@@ -138,6 +154,16 @@ func (m *mover) parse(name string, args []string) error {
 		return fmt.Errorf("it needs one argument, not %d; see rldb %s --help", len(places), name)
 	}
 	m.place = places[0]
+	given := map[string]bool{}
+	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	switch {
+	case given["dir"] && given["from"]:
+		return errors.New("--from names a running node, and --dir the directory of a stopped one: pass only one")
+	case given["dir"] && m.dataDir == "":
+		return errors.New("--dir is empty")
+	case given["from"] && (strings.HasPrefix(m.node, "/") || strings.HasPrefix(m.node, ".")):
+		return errors.New("--from takes a URL; pass the directory of a stopped node with --dir")
+	}
 	return checkPlace(name, m.place)
 }
 

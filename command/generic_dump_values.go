@@ -12,35 +12,59 @@ import (
 
 // exported returns the value of the i-th key, which must exist.
 func (c *call) exported(i int) *rdb.Value {
-	v := new(rdb.Value)
 	switch c.txn.Type(c.keys[i]) {
-	case record.String:
-		data, _ := c.get(i)
-		v.Type, v.Items = rdb.String, [][]byte{data}
 	case record.List:
+		return ExportCollection(c.list(i))
+	case record.Set:
+		return ExportCollection(c.members(i))
+	case record.Hash:
+		return ExportCollection(c.hash(i))
+	case record.SortedSet:
+		return ExportCollection(c.sortedSet(i))
+	case record.Stream:
+		return ExportCollection(c.stream(i))
+	}
+	data, _ := c.get(i)
+	return &rdb.Value{Type: rdb.String, Items: [][]byte{data}}
+}
+
+// ExportCollection returns a collection as an RDB file has it. The result refers to the collection's memory.
+func ExportCollection(x collection.Value) *rdb.Value {
+	v := new(rdb.Value)
+	switch x := x.(type) {
+	case *collection.List:
 		v.Type = rdb.List
-		for _, element := range c.list(i).From(0) {
+		for _, element := range x.From(0) {
 			v.Items = append(v.Items, element)
 		}
-	case record.Set:
+	case *collection.Set:
 		v.Type = rdb.Set
-		for member := range c.members(i).All() {
+		for member := range x.All() {
 			v.Items = append(v.Items, bytes.Clone(member)) // integers share their memory
 		}
-	case record.Hash:
+	case *collection.Hash:
 		v.Type = rdb.Hash
-		for field, value := range c.hash(i).All() {
+		for field, value := range x.All() {
 			v.Items = append(v.Items, field, value)
 		}
-	case record.SortedSet:
+	case *collection.SortedSet:
 		v.Type = rdb.SortedSet
-		for member, score := range c.sortedSet(i).From(0) {
+		for member, score := range x.From(0) {
 			v.Items, v.Scores = append(v.Items, member), append(v.Scores, score)
 		}
-	case record.Stream:
-		v.Type, v.Log = rdb.Stream, exportedStream(c.stream(i))
+	case *collection.Stream:
+		v.Type, v.Log = rdb.Stream, exportedStream(x)
 	}
 	return v
+}
+
+// SavedLibraries returns the texts of the libraries in the file that a server has kept with KeepFunctions.
+func SavedLibraries(f File) ([]string, error) {
+	saved, err := f.Load()
+	if err != nil || len(saved) == 0 {
+		return nil, err
+	}
+	return parseLibraries(saved)
 }
 
 func exportedStream(s *collection.Stream) *rdb.Log {

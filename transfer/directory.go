@@ -58,23 +58,34 @@ func seriesOf(path string) (string, error) {
 	return series, nil
 }
 
+// openBackups creates a directory if necessary, and locks it until d is closed. It returns the number of its back-ups.
+func openBackups(dir string) (d *os.File, count int, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, 0, err
+	}
+	d, err = os.Open(dir)
+	if err != nil {
+		return nil, 0, err
+	}
+	if system.Taken(d) {
+		err = fmt.Errorf("another back-up is being written to %s", dir)
+	} else {
+		count, err = countBackups(dir)
+	}
+	if err != nil {
+		d.Close()
+		return nil, 0, err
+	}
+	return d, count, nil
+}
+
 // BackupTo adds a back-up to a directory, which it creates if necessary. If it fails, the earlier ones stay as they are.
 func BackupTo(ctx context.Context, from *Server, dir string, r *Report) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	d, err := os.Open(dir)
+	d, last, err := openBackups(dir)
 	if err != nil {
 		return err
 	}
 	defer d.Close()
-	if system.Taken(d) {
-		return fmt.Errorf("another back-up is being written to %s", dir)
-	}
-	last, err := countBackups(dir)
-	if err != nil {
-		return err
-	}
 	b, series := &backup{ctx: ctx, dumper: dumper{from: from}, report: r, earlier: new(indexReader)}, rand.Text()
 	if last > 0 {
 		index, err := os.Open(backupPath(dir, last, "index"))

@@ -13,9 +13,10 @@ import (
 )
 
 // Read calls f with the entries of a stopped engine. Like Verify, it changes nothing.
-func Read(dir string, f func(engine.Reader) error) error { return read(vfs.Default, dir, f) }
+func Read(dir string, f func(engine.Reader) error) error { return read(vfs.Default, dir, false, f) }
 
-func read(disk vfs.FS, dir string, f func(engine.Reader) error) error {
+// read calls f. If salvage is set, it does so even if a table is damaged.
+func read(disk vfs.FS, dir string, salvage bool, f func(engine.Reader) error) error {
 	lock, err := lockDir(disk, dir)
 	if err != nil {
 		return err
@@ -28,6 +29,9 @@ func read(disk vfs.FS, dir string, f func(engine.Reader) error) error {
 	e := &Engine{db: db, health: &health{}}
 	e.health.Log = slog.New(slog.DiscardHandler)
 	used, err := places(db)
+	if err != nil && salvage { // Each reports it for the slots that it concerns, and the others can be read
+		used, err = nil, nil
+	}
 	if err == nil {
 		err = f(&stopped{fetcher{engine: e}, used})
 	}
@@ -37,7 +41,7 @@ func read(disk vfs.FS, dir string, f func(engine.Reader) error) error {
 // stopped implements engine.Reader.
 type stopped struct {
 	fetcher
-	used map[string]bool // what the keys of entries begin with: see appendPlace
+	used map[string]bool // what the keys of entries begin with: see appendPlace. nil: unknown
 }
 
 // places returns what the keys of entries begin with. Most slots of most spaces are empty, and an iterator for each
@@ -63,7 +67,7 @@ func places(db *pebble.DB) (map[string]bool, error) {
 
 // Each implements engine.Reader.
 func (s *stopped) Each(slot uint16, space uint8, visit func(engine.Key, engine.Meta)) error {
-	if !s.used[string(appendPlace(nil, slot, space))] {
+	if s.used != nil && !s.used[string(appendPlace(nil, slot, space))] {
 		return nil
 	}
 	it, err := s.engine.db.NewIter(&pebble.IterOptions{
