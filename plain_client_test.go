@@ -37,13 +37,21 @@ func dialPlain(t testing.TB, n *node) *plainClient {
 
 func (c *plainClient) send(words ...string) {
 	c.t.Helper()
-	c.last = words
-	b := fmt.Appendf(nil, "*%d\r\n", len(words))
-	for _, w := range words {
-		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(w), w)
+	c.sendAll([][]string{words})
+}
+
+// sendAll sends a pipeline.
+func (c *plainClient) sendAll(commands [][]string) {
+	c.t.Helper()
+	var b []byte
+	for _, c.last = range commands {
+		b = fmt.Appendf(b, "*%d\r\n", len(c.last))
+		for _, w := range c.last {
+			b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(w), w)
+		}
 	}
 	if _, err := c.Write(b); err != nil {
-		c.t.Fatalf("%.80q: %v", words, err)
+		c.t.Fatalf("%.80q: %v", c.last, err)
 	}
 }
 

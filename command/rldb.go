@@ -16,7 +16,7 @@ import (
 // rldbRows returns the commands that show concurrent values. Writes that did not know of each other
 // can leave several values in a key. Other commands resolve these by themselves.
 func rldbRows() []row {
-	const flags = wholeRecord | noMulti | ours
+	const flags = wholeRecord | ours
 	return []row{
 		{name: "rldb.get", arity: 2, flags: flags | readonly | fast, access: "RO access", run: cmdRldbGet,
 			since: "7.0.0", complexity: "O(N) with N values.", syntax: "key",

@@ -37,6 +37,9 @@ func allRows() []row {
 			if slices.Contains(collectionGroups, r.group) {
 				r.flags |= typed
 			}
+			if r.has(wholeRecord) { // it cannot be a part of a transaction on values
+				r.flags |= noMulti | noscript
+			}
 			all = append(all, r)
 		}
 	}
