@@ -293,11 +293,11 @@ func atLeader(run handler) handler {
 			run(c)
 			return
 		}
-		srv, database := c.srv, c.database
+		srv, database, r := c.srv, c.database, c.row
 		l := c.request(new(letter), forDatabase, database)
 		_, args := copyWords(nil, nil, c.args)
 		srv.putCommand(l, c.row, args)
-		c.runJob(false, func(w *resp.Writer, _ bool) error { return srv.askLeader(w, database, l.sealed()) })
+		c.runJob(false, func(w *resp.Writer, _ bool) error { return srv.askLeader(w, r, database, l.sealed()) })
 	}
 }
 
@@ -316,11 +316,17 @@ func (q *question) Ran(result [][]byte) error {
 	return nil
 }
 
-// askLeader has the leader of a database run a request, and writes the reply.
-func (s *Server) askLeader(w *resp.Writer, database uint8, request [][]byte) error {
-	q, t := &question{words: request, ended: make(chan struct{})}, new(replica.Txn)
-	t.Reset(s.store, replica.Read, s.store.Now(time.Now()), q)
+// claimDatabase starts the transaction that takes a command on all keys of a database to its leader. It changes nothing
+// itself, but has the mode of the command: a read is sent again if its answer is lost, and a write must not be.
+func (s *Server) claimDatabase(t *replica.Txn, r *row, database uint8, step replica.Step) {
+	t.Reset(s.store, r.mode(nil), s.store.Now(time.Now()), step)
 	t.Key(replica.KeyIn(database, nil))
+}
+
+// askLeader has the leader of a database run a request with a command of row r, and writes the reply.
+func (s *Server) askLeader(w *resp.Writer, r *row, database uint8, request [][]byte) error {
+	q, t := &question{words: request, ended: make(chan struct{})}, new(replica.Txn)
+	s.claimDatabase(t, r, database, q)
 	s.coordinator.Start(&coordinator.Call{Txn: t, Step: q, Command: q, Anywhere: true})
 	if <-q.ended; t.Err() != nil {
 		return t.Err()

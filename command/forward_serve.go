@@ -73,8 +73,7 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 		x.exec.claim(x.exec.part)
 		has = x.exec.flags()
 	case forDatabase:
-		c.txn.Reset(s.store, replica.Read, c.now, x)
-		c.txn.Key(replica.KeyIn(c.database, nil))
+		s.claimDatabase(c.txn, c.row, c.database, x)
 	default:
 		c.claim()
 	}
@@ -175,7 +174,7 @@ func (s *Server) rowOf(args [][]byte) *row {
 func (x *served) readCommand(l *letter) (*row, [][]byte) {
 	srv, args, text := x.call.srv, l.someWords(), l.word()
 	r := srv.rowOf(args)
-	if r == nil {
+	if r == nil || r.has(wholeRecord) {
 		l.bad = true
 		return srv.table.all["ping"], ping
 	}

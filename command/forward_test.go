@@ -2,7 +2,12 @@ package command
 
 import (
 	"bytes"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/rldb/rldb/replication/coordinator"
 )
 
 // FuzzForwarded checks that no request of another node makes its reader fail, or yields a command that cannot run.
@@ -65,4 +70,68 @@ func TestResultsOfAFailedBundle(t *testing.T) {
 	if b.takeResults(&got, errorSize); got.end() != nil {
 		t.Error(got.end())
 	}
+}
+
+// refusingCopies refuses all calls, and counts those that read and those that write.
+type refusingCopies struct {
+	Copies
+	reads, writes atomic.Int32
+}
+
+func (*refusingCopies) Logs() bool { return true }
+
+func (r *refusingCopies) Start(x *coordinator.Call) {
+	if x.Txn.Writes() {
+		r.writes.Add(1)
+	} else {
+		r.reads.Add(1)
+	}
+	x.Txn.Begin(x.Step)
+	x.Txn.Finish(&coordinator.Error{Text: "TRYAGAIN"}, 0, 0)
+}
+
+// TestNoWriteIsForwardedAsRead checks each row that can write. A node sends a read again if its answer is lost, so a
+// write that went as one could take effect twice.
+func TestNoWriteIsForwardedAsRead(t *testing.T) {
+	copies := new(refusingCopies)
+	n, _, _ := startCopies(t, func(s *Server) { copies.Copies, s.coordinator = s.coordinator, copies })
+	n.set(func(s *Settings) { s.Forward = true })
+	c := n.dial()
+	// These rows never reach a log: they are refused in a cluster, or change only the node.
+	local := []string{"swapdb", "function|delete", "function|flush", "function|load", "function|restore"}
+	for _, r := range allOf(n.srv.table) {
+		scripts := r.keyed() && r.has(mayReplicate) && !r.has(readonly)
+		if !r.has(write) && !scripts || r.has(wholeRecord) || slices.Contains(local, r.full) {
+			continue
+		}
+		name := strings.Split(r.full, "|")
+		command := strings.Join(name, " ") + strings.Repeat(" 1", max(r.arity, -r.arity)-len(name))
+		switch {
+		case r.name == "xreadgroup":
+			command = "XREADGROUP GROUP g c STREAMS s >"
+		case r.keys != nil:
+			command += " 1" // after a number of keys
+		}
+		for _, commands := range [][]string{{command}, {"MULTI", command, "EXEC"}, {command, command}} {
+			c.do("SELECT 1")
+			c.send(commands...)
+			for range commands {
+				c.read()
+			}
+			if reads, writes := copies.reads.Swap(0), copies.writes.Swap(0); reads > 0 || writes == 0 {
+				t.Errorf("%q has started %d reads and %d writes", commands, reads, writes)
+			}
+		}
+	}
+}
+
+// allOf returns the rows of a table with their subcommands.
+func allOf(t *table) (rows []*row) {
+	for _, r := range t.rows {
+		rows = append(rows, r)
+		if r.table != nil {
+			rows = append(rows, r.table.rows...)
+		}
+	}
+	return rows
 }

@@ -139,7 +139,7 @@ func (c *call) flushCopies() {
 				continue
 			}
 			reply := resp.NewWriter(2, nil)
-			if err = srv.askLeader(reply, uint8(d), request); err == nil && reply.Bytes()[0] == '-' {
+			if err = srv.askLeader(reply, srv.table.all["flushdb"], uint8(d), request); err == nil && reply.Bytes()[0] == '-' {
 				w.Raw(reply.Bytes())
 				return nil
 			}
