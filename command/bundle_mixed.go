@@ -163,7 +163,7 @@ func (s *share) isLedHere() bool {
 	return s.terms.database == 0 && (v == nil || v.advertised(s.key.Slot))
 }
 
-// start starts the waiting shares that meet a condition as one bundle.
+// start starts the waiting shares that meet a condition as one bundle. A panic closes their clients.
 func (m *mixer) start(loose looseKind, meets func(*share) bool) {
 	m.waiting = slices.DeleteFunc(m.waiting, func(s *share) bool {
 		ok := meets(s)
@@ -172,7 +172,16 @@ func (m *mixer) start(loose looseKind, meets func(*share) bool) {
 		}
 		return ok
 	})
-	m.members[0].wk.startMixed(m.members, loose)
+	w := m.members[0].wk
+	err := w.srv.guarded(m.members[0].row.full, func() error {
+		w.startMixed(m.members, loose)
+		return nil
+	})
+	if err != nil { // the outcome is unknown, as after a panic in a session's turn
+		for _, s := range m.members {
+			s.cl.s.Kill()
+		}
+	}
 	clear(m.members)
 	m.members = m.members[:0]
 }
@@ -193,11 +202,18 @@ func (w *worker) startMixed(shares []*share, loose looseKind) {
 	x.replies = *resp.NewWriter(int(first.terms.proto), x.replies.Bytes()[:0])
 	x.call.w = &x.replies
 	w.srv.inFlight.Add(1)
+	panicked := true
+	defer func() {
+		if panicked && !x.uncounted.Swap(true) { // it may never end, and the node must be able to stop
+			w.srv.inFlight.Done()
+		}
+	}()
 	x.prepare()
 	if x.request.Written != nil {
 		x.request.Written = new(coordinator.Written)
 	}
 	w.srv.coordinator.Start(&x.request)
+	panicked = false
 }
 
 // call makes the call of the share's worker that of the share.
@@ -220,6 +236,9 @@ func (x *started) handOver(i int, p *started) {
 func (x *started) leaveMixed() {
 	c, b, t := &x.call, x.bundle, x.txn
 	srv, took := c.srv, time.Since(x.startedAt)
+	if !x.uncounted.Swap(true) {
+		defer srv.inFlight.Done()
+	}
 	if len(x.shares) > 1 && (coordinator.IsTooLarge(t.Err()) || t.Err() == nil && c.failed) {
 		for i, s := range x.shares { // nothing was applied, perhaps because of only one member
 			if s != nil {
@@ -248,7 +267,6 @@ func (x *started) leaveMixed() {
 		}
 		s.later.Done()
 	}
-	srv.inFlight.Done()
 }
 
 // finish does the rest of the command in the session's turn.

@@ -42,6 +42,7 @@ type started struct {
 	whole     *started                // the bundle that this command is a part of, or nil
 	shares    []*share                // of the members of a mixed bundle; nil for those that are parts
 	replies   resp.Writer             // of these members
+	uncounted atomic.Bool             // the mixed bundle no longer counts in Server.inFlight
 	member    int                     // its index there
 
 	// The first memory of buf, args and keys, and of the open collections.
