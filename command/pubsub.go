@@ -163,6 +163,10 @@ func (cl *client) topicsChanged() {
 // cmdPublish replies the number of receivers on this node, as Redis does in a cluster. It does not
 // wait for other members.
 func cmdPublish(c *call) {
+	if c.srv.reservesChannel(c.args[1]) {
+		c.fail(errSentinelChannel)
+		return
+	}
 	if c.srv.cluster != nil {
 		c.srv.cluster.Publish(c.args[1], c.args[2])
 	}
@@ -172,6 +176,9 @@ func cmdPublish(c *call) {
 // Deliver sends a message that was published on another member to this node's subscribers. It may
 // be called from any goroutine and does not wait.
 func (s *Server) Deliver(channel, message []byte) {
+	if s.reservesChannel(channel) { // the other member may have no sentinel-name
+		return
+	}
 	s.hub.publish(channelTopic, channel, message, nil)
 }
 

@@ -128,6 +128,9 @@ func (x *interpreter) decide() error {
 func (x *interpreter) callWithoutKeys() error {
 	c := &x.call
 	switch {
+	case c.row.full == "publish" && c.srv.reservesChannel(c.args[1]):
+		c.fail(errSentinelChannel)
+		return nil
 	case c.row.full == "publish":
 		x.messages = append(x.messages, message{channelTopic, c.args[1], c.args[2]})
 		c.w.Int(int64(c.srv.hub.receivers(c.args[1])))

@@ -83,3 +83,32 @@ func TestSwitchNamesPortOfClient(t *testing.T) {
 	plain.want(bulks('*', "message", switchChannel, "err"))
 	secure.want(bulks('*', "message", switchChannel, "ok"))
 }
+
+// TestClientsCannotPublishAsSentinel checks that only the node speaks on the channels that clients of Sentinel trust.
+func TestClientsCannotPublishAsSentinel(t *testing.T) {
+	n, cluster := startMember(t)
+	c, subscriber := n.dial(2), n.dial(2)
+	const script = "return redis.pcall('PUBLISH', ARGV[1], 'forged')"
+	if got := c.do("publish", switchChannel, "no name is set"); got != ":0\r\n" {
+		t.Errorf("without sentinel-name PUBLISH returns %q", got)
+	}
+	c.do("config", "set", "sentinel-name", "m")
+	subscriber.do("psubscribe", "*")
+	for _, channel := range []string{switchChannel, "+sdown", "-sdown", "+slave", "+sentinel", "+replica-reconf-done", "failover-end"} {
+		c.do("multi")
+		c.do("publish", channel, "forged")
+		for _, got := range []string{c.do("exec"), c.do("publish", channel, "forged"), c.do("eval", script, "0", channel)} {
+			if !strings.Contains(got, "-ERR only the node may publish") {
+				t.Errorf("PUBLISH %s returns %q", channel, got)
+			}
+		}
+		n.srv.Deliver([]byte(channel), []byte("forged at a member without the name"))
+	}
+	c.do("publish", "+4930123", "usual")
+	if got, err := subscriber.read(); !strings.HasSuffix(got, "\r\nusual\r\n") {
+		t.Errorf("the first message is %q, %v", got, err)
+	}
+	if got := cluster.published(); len(got) != 2 {
+		t.Errorf("the other members have got %q", got)
+	}
+}
