@@ -56,7 +56,11 @@ func (n *node) listen(cfg *conf.Config) (err error) {
 		}
 	}
 	if len(n.addrs) > 0 {
-		system.ServeHealth(system.Container(), n.healthy, n.log)
+		container := system.Container()
+		system.ServeHealth(container, n.healthy, n.log)
+		for _, c := range nodeChecks {
+			system.ServeHealth(c.socket(container), func() error { return c.result(c.why(n)) }, n.log)
+		}
 	}
 	return nil
 }
@@ -127,7 +131,7 @@ const (
 	metricsTimeout = 10 * time.Second // for a request, from its first byte to its last
 )
 
-// serveMetrics answers /metrics and /healthz at the port for them, if there is one.
+// serveMetrics answers /metrics, /healthz and the checks at the port for them, if there is one.
 func (n *node) serveMetrics(cfg *conf.Config) error {
 	if cfg.MetricsPort == 0 {
 		return nil
@@ -137,7 +141,8 @@ func (n *node) serveMetrics(cfg *conf.Config) error {
 		return err
 	}
 	n.metrics = &http.Server{
-		Handler: metrics.Handler(n.commands.Metrics), ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelWarn),
+		Handler:     n.withChecks(metrics.Handler(n.commands.Metrics)),
+		ErrorLog:    slog.NewLogLogger(n.log.Handler(), slog.LevelWarn),
 		ReadTimeout: metricsTimeout, WriteTimeout: metricsTimeout,
 	}
 	for _, ln := range listeners {

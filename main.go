@@ -105,6 +105,7 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 	sig := <-stop
 	log.Info("stopping", "signal", sig.String())
 	notify(cfg, log, "STOPPING=1")
+	n.awaitCopies(stop)
 	n.drain()
 	if err := n.close(); err != nil {
 		log.Error("stopping failed", "err", err)

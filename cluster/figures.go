@@ -12,12 +12,22 @@ func (n *Node) Figures(r *metrics.Report) {
 	if s := n.standby.Load(); s != nil && s.cause != nil {
 		unwritable = s.cause.Error()
 	}
-	reportReplication(r, n.replication.Status(), n.o.Store.Counters().Siblings, unwritable)
+	status := n.replication.Status()
+	reportSignals(r, n.notReady(status), n.Safety().Risk)
+	reportReplication(r, status, n.o.Store.Counters().Siblings, unwritable)
 	own := n.ownRebalance()
 	own.Figures(r)
 	if n.members.Load() != nil {
 		reportPeers(r, n.pool.Links())
 	}
+}
+
+// reportSignals reports whether the node is ready, and safe to stop. Each argument is the reason against that, or "".
+func reportSignals(r *metrics.Report, notReady, risk string) {
+	r.Gauge("rldb_ready", notReady == "", "1 while this node serves its slots.")
+	r.Field("rldb_ready_why", notReady)
+	r.Gauge("rldb_safe_to_stop", risk == "", "1 while no slot would lose its majority or its last copy without this node.")
+	r.Field("rldb_safe_to_stop_why", risk)
 }
 
 // reportReplication reports what the node does for copies. siblings is the number of its keys with

@@ -180,6 +180,7 @@ func (n *Node) Start(e Entry) error {
 	}
 	n.members.Store(members)
 	n.log.Info("cluster ports", "peer", e.PeerPort, "gossip", members.GossipAddr())
+	n.followReturns(members)
 	members.OnChange(n.changed)
 	n.every(progressEvery, func(now time.Time) {
 		n.report(now)

@@ -8,12 +8,13 @@ import (
 
 	"github.com/rldb/rldb/membership"
 	"github.com/rldb/rldb/replication/quorum"
+	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/ring"
 )
 
 // TestShortIsWhatWritesFindOut checks that CLUSTER INFO reports a slot as failed exactly if a write
-// finds too few nodes. Members that drain are left out: a write is still sent to them, and they may
-// refuse it.
+// finds too few nodes, or the slot's log finds no majority. Members that drain are left out: a write
+// is still sent to them, and they may refuse it.
 func TestShortIsWhatWritesFindOut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 4).Draw(t, "n")
@@ -52,7 +53,14 @@ func TestShortIsWhatWritesFindOut(t *testing.T) {
 			targets := quorum.Targets(owners, second, standIns, state)
 			q, _ := quorum.NewWrite(quorum.WriteOptions{W: w, Two: second != nil}, targets)
 			verdict, _ := q.Verdict()
-			if got := short != nil && short[slot]; got != (verdict == quorum.ClusterDown) {
+			log := slotlog.Owners{First: owners, Second: second}
+			majority := log.Enough(func(id ring.ID) slotlog.Vote {
+				if state(id) == quorum.Down {
+					return slotlog.None
+				}
+				return slotlog.Full
+			})
+			if got := short != nil && short[slot]; got != (verdict == quorum.ClusterDown || !majority) {
 				t.Fatalf("slot %d is short of copies: %v; a write to %v, of owners %v and %v, comes to %v", slot, got, targets,
 					owners, second, verdict)
 			}

@@ -80,27 +80,28 @@ type Config struct {
 	// These two change nothing.
 	ListNodeSize, ListCompressDepth int
 
-	Cluster        bool          // take part in a cluster
-	ClusterName    string        // nodes with other names are rejected
-	ClusterSecret  Secret        // secret of all members; "" for none
-	Join           []string      // client addresses (host:port) of nodes whose cluster this node joins
-	Advertise      HostPort      // address for clients; an empty host stands for an address of this machine
-	PeerAdvertise  HostPort      // address for members
-	PeerPort       int           // TCP port for calls between nodes; for 0 see [Config.PeerPorts]
-	GossipPort     int           // TCP and UDP port of gossip; as PeerPort
-	TLSCluster     bool          // encrypt calls between nodes
-	N, R, W        int           // owners of a key, and how many of them a read and a write need
-	Sloppy         bool          // other members replace owners that cannot be reached
-	Zone           string        // location of the node; the owners of a key are in different zones
-	Weight         int           // share of the slots, relative to the weights of other members
-	TombstoneQuiet time.Duration // idle time before deleted keys are forgotten, whole seconds
-	NodeTimeout    time.Duration // silence after which a member is suspected, whole milliseconds
-	RepairRate     int64         // most bytes per second for repair
-	RebalanceRate  int64         // most bytes per second for slots that this node gains
-	Forward        bool          // send commands to the owners of their keys
-	SentinelName   string        // the master name for clients of Sentinel; "": none
-	ClusterNudge   bool          // tell clients with an old slot map to renew it
-	SlotsReplicas  bool          // CLUSTER SLOTS lists all owners
+	Cluster         bool          // take part in a cluster
+	ClusterName     string        // nodes with other names are rejected
+	ClusterSecret   Secret        // secret of all members; "" for none
+	Join            []string      // client addresses (host:port) of nodes whose cluster this node joins
+	Advertise       HostPort      // address for clients; an empty host stands for an address of this machine
+	PeerAdvertise   HostPort      // address for members
+	PeerPort        int           // TCP port for calls between nodes; for 0 see [Config.PeerPorts]
+	GossipPort      int           // TCP and UDP port of gossip; as PeerPort
+	TLSCluster      bool          // encrypt calls between nodes
+	N, R, W         int           // owners of a key, and how many of them a read and a write need
+	Sloppy          bool          // other members replace owners that cannot be reached
+	Zone            string        // location of the node; the owners of a key are in different zones
+	Weight          int           // share of the slots, relative to the weights of other members
+	TombstoneQuiet  time.Duration // idle time before deleted keys are forgotten, whole seconds
+	ShutdownTimeout time.Duration // for which a stop waits for other members, whole seconds
+	NodeTimeout     time.Duration // silence after which a member is suspected, whole milliseconds
+	RepairRate      int64         // most bytes per second for repair
+	RebalanceRate   int64         // most bytes per second for slots that this node gains
+	Forward         bool          // send commands to the owners of their keys
+	SentinelName    string        // the master name for clients of Sentinel; "": none
+	ClusterNudge    bool          // tell clients with an old slot map to renew it
+	SlotsReplicas   bool          // CLUSTER SLOTS lists all owners
 
 	AdvertiseTLSPort int    // TLS port for clients; 0 for the one that is open
 	Hostname         string // for clients, beside the host of Advertise; "" for none

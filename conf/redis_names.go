@@ -15,7 +15,7 @@ var ignoredNames = strings.Fields(strings.Join([]string{
 	rdb-version-check stop-writes-on-bgsave-error sanitize-dump-payload appendfilename appenddirname
 	no-appendfsync-on-rewrite auto-aof-rewrite-percentage auto-aof-rewrite-min-size aof-load-truncated
 	aof-use-rdb-preamble aof-timestamp-enabled aof-rewrite-incremental-fsync aof-disable-auto-gc key-load-delay
-	loading-process-events-interval-bytes shutdown-on-sigint shutdown-on-sigterm shutdown-timeout`,
+	loading-process-events-interval-bytes shutdown-on-sigint shutdown-on-sigterm`,
 
 	// Redis's replication.
 	`repl-backlog-size repl-backlog-ttl repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync

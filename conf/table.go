@@ -279,6 +279,8 @@ func clusterKeys(c *Config) []row {
 		{name: "tombstone-quiet", def: "60", kind: seconds(&c.TombstoneQuiet, 1, 86400),
 			doc: "time for which all members must be reachable and idle before deleted and expired keys are forgotten; " +
 				"use less than 60 only in tests, because deleted keys could return; the same on all nodes"},
+		{name: "shutdown-timeout", def: "10", live: true, kind: seconds(&c.ShutdownTimeout, 0, math.MaxInt32),
+			doc: "longest time for which a member with the memory engine delays its stop, while other members get its data"},
 		{name: "forward", def: "no", live: true, kind: yesNo{&c.Forward},
 			doc: "send commands to the owners of their keys in place of -MOVED, and allow databases 1 to 15; " +
 				"for clients that know no cluster"},
@@ -330,7 +332,7 @@ func monitoringKeys(c *Config) []row {
 			kind: number[int]{&c.LatencyMonitorThreshold, 1, 0, math.MaxInt64},
 			doc:  "log events that take longer, in milliseconds; 0 logs none"},
 		{name: "metrics-port", def: "0", kind: number[int]{&c.MetricsPort, 1, 0, maxPort},
-			doc: "TCP port of the Prometheus metrics and /healthz; 0 opens none"},
+			doc: "TCP port of the Prometheus metrics, /healthz, /readyz and /safe-to-stop; 0 opens none"},
 		{name: "log-level", def: "info", live: true, kind: choice{&c.LogLevel, []string{"debug", "info", "warn", "error"}},
 			doc: "lowest level of messages that are logged"},
 		{name: "loglevel", shows: "log-level", def: "notice", live: true, kind: redisLevel{&c.LogLevel, &c.logVerbose},

@@ -31,6 +31,11 @@ func TestPing(t *testing.T) {
 		{locked.addr + " --requirepass wrong", 1, "WRONGPASS"},
 		{localAddr(freePort(t)), 1, "refused"},
 		{startFakeServer(t, "nonsense\r\n"), 1, "rldb ping:"},
+		{"--ready " + open.addr, 0, "ready"},
+		{locked.addr + " --requirepass pass --ready", 0, "ready"},
+		{"--ready " + locked.addr, 1, "NOAUTH"},
+		{"--safe-to-stop " + open.addr, 1, "not safe to stop: it is in no cluster"},
+		{"--ready " + startFakeServer(t, "$30\r\n# Cluster\r\ncluster_enabled:1\r\n\r\n"), 1, "does not report"},
 		{"--nosuch", 2, "no such flag"},
 		{"--help", 0, "Usage: rldb ping"},
 	} {

@@ -14,6 +14,7 @@ const (
 	Stopping   Reason = 1 << iota // the process is about to end
 	Parting                       // the node leaves the cluster without waiting for its data to be copied
 	Unwritable                    // the node's engine refuses writes
+	CatchingUp                    // the node has been away, and may lack writes
 )
 
 // Drain makes the members advertise others for this node's slots. It returns when the members that
@@ -37,7 +38,12 @@ func (n *Node) Drain(ctx context.Context, why Reason) error {
 	return nil
 }
 
-// Undrain removes a reason that was given to Drain.
+// BeginDrain is Drain without waiting for the members.
+func (n *Node) BeginDrain(why Reason) error {
+	return n.do(n.ctx, func(time.Time) { n.core.setDrains(n.core.drains | why) })
+}
+
+// Undrain removes a reason that was given to Drain or BeginDrain.
 func (n *Node) Undrain(why Reason) error {
 	return n.do(n.ctx, func(time.Time) { n.core.setDrains(n.core.drains &^ why) })
 }

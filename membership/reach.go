@@ -12,7 +12,8 @@ import (
 // A read needs R copies, and a write W. A copy is within reach if its owner is not down. For a write,
 // the owner must not drain either, because it is about to stop or cannot write. If the quorum is
 // sloppy, a member that owns no copy and neither drains nor is down replaces each owner that is
-// down, as long as there are such members. If there are two rings, both must have enough copies. A
+// down, as long as there are such members. Exact commands need a majority of owners that are neither
+// down nor draining, or all owners that are not gone. If there are two rings, both must have enough copies. A
 // node that considers itself down reaches no member, so all slots are short.
 func (v *View) Short() []bool {
 	if v.Ring == nil {
@@ -53,10 +54,27 @@ func (v *View) Short() []bool {
 	return short
 }
 
+// OwnShort returns the number of short slots that this node owns.
+func (v *View) OwnShort() (n int) {
+	me := uint16(v.Index(v.Self))
+	var owners []uint16
+	for slot, short := range v.Short() {
+		if !short {
+			continue
+		}
+		owners = v.Owners(uint16(slot), owners[:0])
+		if slices.Contains(owners, me) {
+			n++
+		}
+	}
+	return n
+}
+
 // reach is a ring, and which of its members can be read and written, by their index.
 type reach struct {
 	ring        *ring.Ring
 	read, write []bool
+	gone        []bool
 }
 
 func (v *View) reach(r *ring.Ring) reach {
@@ -65,6 +83,7 @@ func (v *View) reach(r *ring.Ring) reach {
 		member, known := v.Find(m.ID)
 		x.read = append(x.read, known && member.Serves())
 		x.write = append(x.write, known && member.Serves() && !member.Draining)
+		x.gone = append(x.gone, slices.Contains(v.Gone, m.ID))
 	}
 	return x
 }
@@ -72,8 +91,12 @@ func (v *View) reach(r *ring.Ring) reach {
 // short reports whether a slot has too few copies to read or to write, if spares members may replace
 // owners that are down.
 func (x reach) short(slot uint16, q Quorum, spares int) bool {
-	owners, read, write := x.ring.Owners(slot), 0, 0
+	owners := x.ring.Owners(slot)
+	var read, write, missing int
 	for _, i := range owners {
+		if !x.read[i] && !x.gone[i] {
+			missing++
+		}
 		if x.read[i] {
 			read++
 		}
@@ -82,7 +105,8 @@ func (x reach) short(slot uint16, q Quorum, spares int) bool {
 		}
 	}
 	replaced := min(len(owners)-read, spares)
-	return read+replaced < q.R || write+replaced < q.W
+	noMajority := 2*write <= len(owners) && (missing > 0 || read == 0)
+	return noMajority || read+replaced < q.R || write+replaced < q.W
 }
 
 // ownersAmong counts the members that own a slot in any ring.

@@ -89,8 +89,12 @@ func AskHealth(container string) (found bool, err error) {
 	if err != nil || len(names) != 1 {
 		return false, nil
 	}
-	if err := askSocket(names[0]); err != nil {
+	answer, err := askSocket(names[0])
+	switch {
+	case err != nil:
 		return true, fmt.Errorf("the node in this container does not answer: %w", err)
+	case answer != healthy:
+		return true, errors.New(strings.TrimSpace(answer))
 	}
 	return true, nil
 }
@@ -110,17 +114,14 @@ func healthSockets(text []byte, container string) []string {
 	return names
 }
 
-func askSocket(name string) error {
+// askSocket returns the line with which a node answers.
+func askSocket(name string) (string, error) {
 	end := time.Now().Add(healthTime)
 	c, err := net.DialTimeout("unix", name, healthTime)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer c.Close()
 	c.SetDeadline(end)
-	answer, err := bufio.NewReader(io.LimitReader(c, longestAnswer)).ReadString('\n')
-	if err == nil && answer != healthy {
-		err = errors.New(strings.TrimSpace(answer))
-	}
-	return err
+	return bufio.NewReader(io.LimitReader(c, longestAnswer)).ReadString('\n')
 }
