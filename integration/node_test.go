@@ -192,9 +192,10 @@ func startMustFail(t testing.TB, o nodeOptions) string {
 // runBinary runs the binary under test to its end, and returns what it printed and its exit code.
 func runBinary(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
+	path := nodeBinary(t, false) // first, because building it may take longer than the timeout
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, nodeBinary(t, false), args...)
+	cmd := exec.CommandContext(ctx, path, args...)
 	var out, errs bytes.Buffer
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = t.TempDir(), childEnv(), &out, &errs
 	if err := cmd.Run(); cmd.ProcessState == nil {
