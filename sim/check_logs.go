@@ -66,7 +66,8 @@ func (c *cluster) checkLogs() {
 		ops := slices.Clone(c.history.byKey[key])
 		if typeOf(key) == record.List {
 			c.finalRead(size, key+"+")
-			ops = append(ops, slices.DeleteFunc(c.history.byKey[key+"+"], func(o *operation) bool { return o.verb == shift })...)
+			second := slices.Clone(c.history.byKey[key+"+"])
+			ops = append(ops, slices.DeleteFunc(second, func(o *operation) bool { return o.verb == shift })...)
 		}
 		c.checkLinear(key, ops, objectModel)
 	}

@@ -31,6 +31,7 @@ var keySorts = []struct {
 // work starts the clients.
 func (c *cluster) work(until time.Duration) {
 	x := &clients{c: c, until: until, last: map[string]*operation{}, puts: map[string]int{}, items: map[string][]int{}}
+	x.count = 100 * len(c.history.ops) // above the values of earlier clients
 	for range c.o.Clients {
 		c.w.after(c.w.between(0, 50*time.Millisecond), x.next)
 	}

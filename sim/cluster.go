@@ -32,6 +32,7 @@ type Options struct {
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
 	Schedule  *Schedule     // if not nil, it takes the place of the clients and of the faults above
+	Finale    Finale        // what an operator does after the checks, before they are repeated
 	MostSpent int           // number of entries in a version vector that no value needs and that are kept
 	Bugs      Bugs          // planted faults
 	Repeat    string        // a command that repeats the run, for reports; may be empty
@@ -48,6 +49,7 @@ func OptionsOf(seed uint64) Options {
 		Clients: 3 + r.IntN(4), Think: time.Duration(20+r.IntN(80)) * time.Millisecond,
 		Work: time.Duration(4+r.IntN(6)) * time.Second, Pace: time.Duration(200+r.IntN(1200)) * time.Millisecond,
 	}
+	o.Finale = finaleOf(seed)
 	if o.Lull = r.IntN(3) == 0; o.Lull {
 		o.Work += lullTime
 	}
@@ -133,16 +135,9 @@ func Run(o Options) Result {
 	if o.Schedule == nil {
 		c.harm.end()
 	}
-	switch c.healed = c.w.now; {
-	case !c.settle():
-	case o.Schedule != nil:
-		c.checkPairs()
-	case o.Logs:
-		c.checkLogs()
-		c.checkTidy()
-	default:
-		c.check()
-		c.checkReaped()
+	c.checkAtRest()
+	if len(c.w.faults) == 0 {
+		c.playFinale()
 	}
 	r.Undecided = c.undecided
 	r.Faults, r.Sum, r.Lines, r.Tail, r.Took = c.w.faults, t.sum, t.lines, t.last(shownLines), c.w.now
@@ -157,6 +152,24 @@ func Run(o Options) Result {
 	}
 	c.end()
 	return r
+}
+
+// checkAtRest waits until the cluster is in its final state, and checks it.
+func (c *cluster) checkAtRest() {
+	c.healed = c.w.now
+	if !c.settle() {
+		return
+	}
+	switch {
+	case c.o.Schedule != nil:
+		c.checkPairs()
+	case c.o.Logs:
+		c.checkLogs()
+		c.checkTidy()
+	default:
+		c.check()
+		c.checkReaped()
+	}
 }
 
 // shownLines is the number of lines in Result.Tail.

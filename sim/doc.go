@@ -17,7 +17,7 @@
 //
 // A run ([Run]) has three parts. Clients work while faults are injected. Then everything is healed,
 // and the cluster gets time to reach its final state. Then the checks (check.go) compare the disks
-// with each other, and with what the clients were told.
+// with each other, and with what the clients were told. Some runs then have a [Finale].
 //
 // The package must not know sockets or RESP. It is for tests, and no other package imports it.
 package sim

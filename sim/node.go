@@ -33,6 +33,7 @@ type node struct {
 	saved   *clock.Saved  // the time of its last process, as saved on the disk
 	actor   uint64        // for a planted fault: the name of all its processes in dots
 	process *process      // nil if none runs
+	aside   *disk         // the disk at the time when the logs of a former membership were set aside
 	history *history
 	council *council
 	member
@@ -135,6 +136,7 @@ func (p *process) replicate(log *slog.Logger) {
 	if o.Logs {
 		// A newcomer has never been in another cluster here, so it cannot tell by that that it has lost nothing.
 		own.Logs = &replication.Logs{Keeper: &n.disk.logs, Serve: p.serve, Lost: n.disk.logs != nil && !p.intact()}
+		own.Logs.SetAside = n.setAside
 	}
 	if o.Schedule != nil && o.Schedule.Pieces {
 		own.Faults.Logs.SmallParts = true
