@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 
 	"github.com/rldb/rldb/cluster"
 	"github.com/rldb/rldb/conf"
@@ -22,7 +24,11 @@ func openEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {
 	}
 	switch member, err := cluster.UsesLogs(cfg.Dir); {
 	case err != nil:
-		return nil, errors.Join(fmt.Errorf("the file cluster.logs in %s cannot be used: %w", cfg.Dir, err), e.Close())
+		return nil, errors.Join(fmt.Errorf("the file cluster.logs in %s cannot be used: %w; %s", cfg.Dir, err, damagedMember), e.Close())
+	case !member && isMember(cfg.Dir) && cfg.Cluster:
+		err = fmt.Errorf("%s has collections, but no file cluster.logs that goes with them. If they were written with "+
+			"--cluster no, start the node so. Otherwise %s", cfg.Dir, damagedMember)
+		return nil, errors.Join(err, e.Close())
 	case cfg.Cluster && !member:
 		err = fmt.Errorf("%s has hashes, lists or other collections, or keys in databases other than 0, as a node that "+
 			"stands alone stores them: start the node with --cluster no, or with an empty directory", cfg.Dir)
@@ -33,6 +39,16 @@ func openEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {
 		return nil, errors.Join(err, e.Close())
 	}
 	return e, nil
+}
+
+// damagedMember is the advice for a member that cannot start with its directory.
+const damagedMember = "nothing is lost: rldb backup --dir reads the keys of this directory, and a node with an empty one " +
+	"takes this one's place"
+
+// isMember reports whether a directory has been that of a member of a cluster.
+func isMember(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "cluster.state"))
+	return err == nil
 }
 
 func newEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {

@@ -110,7 +110,7 @@ func (n *node) clusterOptions(c *conf.Config, eng engine.Engine) cluster.Options
 		Quorum:  membership.Quorum{N: c.N, R: c.R, W: c.W, Sloppy: c.Sloppy},
 		Timeout: c.NodeTimeout, Join: c.Join, Durable: c.Durable(), Synced: c.Fsync == "always",
 		RepairRate: c.RepairRate, RebalanceRate: c.RebalanceRate, Quiet: c.TombstoneQuiet,
-		Store: n.store, Log: n.log, Login: func() (_, _ string) { return n.live.Config().Login() },
+		Archive: archive{n.store, n.log}, Store: n.store, Log: n.log, Login: func() (_, _ string) { return n.live.Config().Login() },
 	}
 	if r, ok := eng.(engine.Refuser); ok {
 		o.Refusal = r.Refusal

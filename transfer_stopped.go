@@ -120,7 +120,12 @@ func (n stoppedNode) libraries(visit func(*rdb.Key) error) error {
 
 func (n stoppedNode) keys(r engine.Reader, visit func(*rdb.Key) error) error {
 	ahead := n.unixAhead()
-	return replica.ReadStopped(r, time.Now().UnixMilli()-ahead, func(x *replica.StoppedKey) error {
+	return readKeys(r, time.Now().UnixMilli()-ahead, ahead, visit, func(fault string) { n.fault("%s", fault) })
+}
+
+// readKeys visits the keys that a reader shows at the node's time now. Unix time is later than that by ahead, in ms.
+func readKeys(r engine.Reader, now, ahead int64, visit func(*rdb.Key) error, report func(fault string)) error {
+	return replica.ReadStopped(r, now, func(x *replica.StoppedKey) error {
 		k := &rdb.Key{Database: int(x.Database), Name: x.Name, Value: rdb.Value{Type: rdb.String, Items: [][]byte{x.String}}}
 		if x.Collection != nil {
 			k.Value = *command.ExportCollection(x.Collection)
@@ -129,7 +134,7 @@ func (n stoppedNode) keys(r engine.Reader, visit func(*rdb.Key) error) error {
 			k.ExpireAt = min(x.ExpireAt, math.MaxInt64-max(ahead, 0)) + ahead
 		}
 		return visit(k)
-	}, func(fault string) { n.fault("%s", fault) })
+	}, report)
 }
 
 // unixAhead returns Unix time minus the time in which the node has stored expiries, in ms. As in a running node, a

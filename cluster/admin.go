@@ -25,8 +25,13 @@ func (n *Node) with(f func(*membership.Node) error) error {
 	return f(m)
 }
 
+// Join with force also waits until this node's logged keys are merged.
 func (n *Node) Join(ctx context.Context, addr string, force bool) error {
-	return n.with(func(m *membership.Node) error { return m.Join(ctx, addr, force) })
+	err := n.with(func(m *membership.Node) error { return m.Join(ctx, addr, force) })
+	if err != nil || !force {
+		return err
+	}
+	return n.awaitMerge(ctx)
 }
 
 // Leave waits until the other members have this node's data. With

@@ -20,6 +20,10 @@ const greetTime = 5 * time.Second
 // client returns a client for one command at a node's client port, with the current password and
 // certificates.
 func (n *Node) client(addr string, timeout time.Duration) *redis.Client {
+	return redis.NewClient(n.clientOptions(addr, timeout))
+}
+
+func (n *Node) clientOptions(addr string, timeout time.Duration) *redis.Options {
 	o := &redis.Options{
 		Addr: addr, Protocol: 2, DisableIdentity: true, MaxRetries: -1, PoolSize: 1,
 		DialTimeout: timeout, ReadTimeout: timeout, WriteTimeout: timeout, DialerRetries: 1, ContextTimeoutEnabled: true,
@@ -27,7 +31,7 @@ func (n *Node) client(addr string, timeout time.Duration) *redis.Client {
 	if o.Username, o.Password = n.o.Login(); n.o.ClientTLS != nil {
 		o.TLSConfig = n.o.ClientTLS()
 	}
-	return redis.NewClient(o)
+	return o
 }
 
 // greet sends CLUSTER GREET to a node's client port: see membership.Options.Call.

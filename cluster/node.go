@@ -37,6 +37,7 @@ type Options struct {
 	Quiet                     time.Duration // see replication.Options
 
 	Store     *replica.Store
+	Archive   Archive                        // nil: the node keeps what it would have to set aside, and does not use it
 	Refusal   func() error                   // returns why the engine refuses writes now; nil: it never does
 	Login     func() (user, password string) // returns what the node logs in with at client ports of members
 	ClientTLS func() *tls.Config             // returns the current TLS configuration for client ports of members; nil: plain TCP
@@ -78,6 +79,7 @@ type Node struct {
 	adopted  atomic.Pointer[membership.View] // the one that commands use; nil until there is one
 	change   atomic.Pointer[ringChange]      // the current one; nil: there is none
 	standby  atomic.Pointer[standby]         // nil until the engine has been watched
+	merges   merges
 	closing  chan struct{}
 	watching sync.WaitGroup
 
@@ -97,6 +99,7 @@ func New(o Options) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{o: o, log: o.Log, unlock: unlock, closing: make(chan struct{})}
+	n.merges.wake = make(chan struct{}, 1)
 	if err := n.openReplication(); err != nil {
 		unlock()
 		return nil, err
@@ -113,14 +116,14 @@ func (n *Node) openReplication() (err error) {
 	marked, _ := marks.Load() // repair reports the error
 	logs := &replication.Logs{
 		// An operator removes the marks from copies of directories that were taken at different times.
-		Keeper: logsFile(n.o.Dir), Upgraded: marked != nil, Lost: !complete || marked == nil,
+		Keeper: logsFile(n.o.Dir), Upgraded: marked != nil, Lost: !complete || marked == nil, SetAside: n.setAsideLogs,
 		Serve: func(b *coordinator.Batch, words [][]byte, done func([][]byte, engine.Position, error)) {
 			n.commands.Serve(b, words, done)
 		},
 	}
 	n.replication = replication.New(replication.Options{
 		Store: n.o.Store, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
-		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: marks, Logs: logs,
+		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: marks, Logs: logs, SetAside: n.setAsideOldCopy,
 		RepairRate: n.o.RepairRate, RebalanceRate: n.o.RebalanceRate, Quiet: n.o.Quiet,
 		Publish: func(channel, message []byte) { n.commands.Deliver(channel, message) },
 		Observe: n.observer(), Progress: n.tellProgress, Ages: now.Steady().Now, Wall: now.Milli, Log: n.log,
@@ -169,7 +172,7 @@ func (n *Node) Start(e Entry) error {
 			GossipBind: net.JoinHostPort(e.GossipHost, strconv.Itoa(e.GossipPort)),
 			Call:       n.greet, CallsWithTLS: n.o.ClientTLS != nil,
 			Empty:   func() bool { return n.o.Store.Keys() == 0 },
-			Settled: func() bool { return n.replication.Status().Repair.Foreign == 0 },
+			Settled: func() bool { return n.replication.Status().Repair.Foreign == 0 && n.o.Store.Keys() == 0 },
 			Check:   func(id ring.ID) { n.pool.Check(peer.ID(id)) },
 			Log:     n.log,
 		})
@@ -189,6 +192,7 @@ func (n *Node) Start(e Entry) error {
 	if n.o.Refusal != nil {
 		n.every(standbyTick, n.watchEngine)
 	}
+	n.startMerging(e.Self)
 	n.replication.Start()
 	return nil
 }

@@ -44,7 +44,6 @@ func TestRecoverOneOfThree(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", flags: []string{"--forward", "yes", "--fsync", "no"}})
 	survivor, wiped := c.nodes[0], c.nodes[1:]
-	survivor.waitRefused("a majority of the members answers", "CLUSTER", "RECOVER", "FORCE")
 	survivor.doUntilOK("SET", "lock", "holder", "NX")
 	survivor.doUntilOK("HSET", "hash", "field", "value")
 	survivor.doUntilOK("SET", "plain", "value")
@@ -61,8 +60,8 @@ func TestRecoverOneOfThree(t *testing.T) {
 
 	startNodes(wiped...)
 	for _, n := range wiped {
-		n.waitLogged("forms no other one")
 		n.waitRefused("CLUSTER RECOVER", "SET", "lock", "thief", "NX")
+		n.waitLogged("forms no other one")
 		if state := n.infoField("cluster_state"); state != "fail" {
 			t.Errorf("%s: cluster_state is %s, want fail", n.name, state)
 		}
@@ -74,6 +73,7 @@ func TestRecoverOneOfThree(t *testing.T) {
 	}
 	checkRecovery(t, survivor.mustDo("CLUSTER", "RECOVER", "FORCE"), "done", 2, 0, 16384)
 	c.waitHealthy(c.nodes...)
+	survivor.waitRefused("a majority of the members answers", "CLUSTER", "RECOVER", "FORCE")
 
 	old.start()
 	old.waitLogged("no member any more")

@@ -93,7 +93,8 @@ func load(file system.File) (s snapshot, err error) {
 		s, err = decodeSnapshot(b)
 	}
 	if err != nil {
-		return s, fmt.Errorf("the member map %s: %w", file, err)
+		return s, fmt.Errorf("the member map %s: %w; if this file is removed, the node keeps its keys, "+
+			"and CLUSTER JOIN with FORCE merges them into a cluster", file, err)
 	}
 	return s, nil
 }
