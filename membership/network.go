@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -143,7 +144,11 @@ func (n *Node) greet(ctx context.Context, addr string, a ask) (g greeting, err e
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.o.timing.greetTimeout)
 	defer cancel()
-	fields, err := n.o.Call(ctx, addr, formatFields(a.fields()))
+	words := a.fields()
+	if a.cluster.IsZero() { // a node that wants a password says so only to a command of ten words at most
+		words = slices.DeleteFunc(words, func(f field) bool { return slices.Contains(optionalFields, f.name) })
+	}
+	fields, err := n.o.Call(ctx, addr, formatFields(words))
 	switch {
 	case errors.Is(err, ErrNotRldb), errors.Is(err, ErrUnreachable):
 		return g, err
