@@ -136,9 +136,9 @@ func TestVersionRows(t *testing.T) {
 	})
 	info := p.do("COMMAND INFO rldb.get rldb.put rldb.del rldb.quorum")
 	for _, want := range []string{
-		"$8\r\nrldb.get\r\n:2\r\n*3\r\n+readonly\r\n+fast\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n*3\r\n+@read\r\n+@string\r\n+@fast\r\n",
-		"$8\r\nrldb.put\r\n:-3\r\n*3\r\n+write\r\n+denyoom\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n*3\r\n+@write\r\n+@string\r\n+@slow\r\n",
-		"$8\r\nrldb.del\r\n:4\r\n*2\r\n+write\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n", "$11\r\nrldb.quorum\r\n:-1\r\n",
+		"$8\r\nrldb.get\r\n:2\r\n*4\r\n+readonly\r\n+noscript\r\n+fast\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n*3\r\n+@read\r\n+@string\r\n+@fast\r\n",
+		"$8\r\nrldb.put\r\n:-3\r\n*4\r\n+write\r\n+denyoom\r\n+noscript\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n*3\r\n+@write\r\n+@string\r\n+@slow\r\n",
+		"$8\r\nrldb.del\r\n:4\r\n*3\r\n+write\r\n+noscript\r\n+no_multi\r\n:1\r\n:1\r\n:1\r\n", "$11\r\nrldb.quorum\r\n:-1\r\n",
 	} {
 		if !strings.Contains(info, want) {
 			t.Errorf("COMMAND INFO has no %q: %q", want, info)
