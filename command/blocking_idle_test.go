@@ -281,3 +281,16 @@ func TestPollsSkipOnlyWatchedKeys(t *testing.T) {
 		}
 	}
 }
+
+// TestIdleWaitersForCopies lets 1000 clients wait for copies that never come. They run no commands meanwhile.
+func TestIdleWaitersForCopies(t *testing.T) {
+	notByCoordinator(t, "WAIT ends when no more copies can follow")
+	n := startIdleNode(t, idleClients)
+	n.atMost(t, 0, "waiting", func() {
+		for i, c := range n.clients {
+			c.send(strings.Fields([]string{"WAIT 1 0", "WAITAOF 0 1 0"}[i%2])...)
+		}
+		n.waiting(idleClients)
+		n.do(genericStep{"PING", "+PONG"})
+	})
+}
