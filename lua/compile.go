@@ -17,14 +17,22 @@ type Script struct {
 
 // Compile compiles a script for EVAL. The name is that of the script in errors.
 func Compile(text, name string) (*Script, error) {
+	if err := checkSource(text, name); err != nil {
+		return nil, err
+	}
 	if s, err := compile(text, name, text); err == nil {
 		return s, nil
 	}
-	return CompileLibrary(text, name) // it needs fewer variables
+	return compile(text, name, "") // it needs fewer variables
 }
 
 // CompileLibrary compiles a library of functions, or a part of a script.
-func CompileLibrary(text, name string) (*Script, error) { return compile(text, name, "") }
+func CompileLibrary(text, name string) (*Script, error) {
+	if err := checkSource(text, name); err != nil {
+		return nil, err
+	}
+	return compile(text, name, "")
+}
 
 // compile compiles a script. constant is its text if its global variables do not change: see constants.
 func compile(text, name, constant string) (s *Script, err error) {

@@ -33,7 +33,7 @@ func ParseHeader(text string, library bool) (h Header, script string, err error)
 		return h, text, nil
 	}
 	line, script, found := strings.Cut(text, "\n")
-	if !found {
+	if !found || len(line) > maxHeader {
 		return fail("Invalid script shebang", "Invalid library metadata")
 	}
 	words := strings.Fields(line)
