@@ -133,10 +133,13 @@ func (c *call) runJob(small bool, job job) {
 type job func(w *resp.Writer, wait bool) error
 
 // guarded calls do. It converts a panic to an error, so that the panic ends only the command with
-// this name and not the node.
+// this name and not the node. See also refusal.
 func (s *Server) guarded(name string, do func() error) (err error) {
 	defer func() {
-		if p := recover(); p != nil {
+		p := recover()
+		if r, ok := p.(refusal); ok {
+			err = r.err
+		} else if p != nil {
 			s.log.Error("a command panicked", "command", name,
 				"panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 			err = errors.New("internal error; see the server's log")

@@ -139,6 +139,7 @@ func cmdBitOp(c *call) {
 		return
 	}
 	first, _ := c.get(1)
+	c.willGrow(0, size)
 	out := c.bitmap(first, size)
 	if op == bitNot {
 		op.combine(out, out)

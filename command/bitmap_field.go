@@ -28,6 +28,7 @@ func cmdBitField(c *call) {
 		if c.usesMuch(to - from) {
 			return
 		}
+		c.willGrow(0, size)
 		part := c.bitmap(v[min(from, len(v)):min(to, len(v))], to-from)
 		for i := range ops {
 			ops[i].at -= int64(from) << 3

@@ -31,22 +31,32 @@ func (c *call) countArg(i int) int64 {
 	return n
 }
 
-// replyRandom replies an array of n random items. both says that reply replies two parts of each item,
-// which are an array of their own in RESP3.
-func replyRandom[K, V any](c *call, n int64, both bool, items iter.Seq2[K, V], reply func(K, V)) {
+// replyRandom replies an array of the random items that a count asks for, from a collection with size items. both says
+// that reply replies two parts of each item, which are an array of their own in RESP3.
+func replyRandom[K, V any](c *call, size, count int64, both bool, items iter.Seq2[K, V], reply func(K, V)) {
+	const leastItem = len("$0\r\n\r\n")
+	n, bounded := randomLen(size, count), count < 0 && c.boundsRepeats()
+	if bounded && n > maxRepeats {
+		c.stop(errRepeats)
+	}
 	pairs := both && c.w.Proto() == 3
 	if both && !pairs {
 		n *= 2
 	}
+	mark := c.w.Len()
 	c.w.Array(int(n))
+	c.w.Expect(int(min(n, math.MaxInt/16)) * leastItem)
 	for key, value := range items {
-		before := c.w.Len()
+		if c.w.TooLong() {
+			return
+		}
+		if bounded && c.w.Len()-mark > maxRepeatedBytes {
+			c.stop(errRepeats)
+		}
 		if pairs {
 			c.w.Array(2)
 		}
-		if reply(key, value); c.w.Len() == before {
-			return // the reply exceeds the client's limit
-		}
+		reply(key, value)
 	}
 }
 

@@ -68,6 +68,9 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 		return
 	}
 	c, has := x.call, x.call.flags()
+	if x.kind == forExec || x.kind == forOne && c.row.full != "rldb.dump" { // SYNC needs its dumps, whatever their size
+		c.w.SetLimit(s.replyLimit())
+	}
 	switch x.from, x.done = b.From, done; x.kind {
 	case forExec:
 		x.exec.claim(x.exec.part)

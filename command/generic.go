@@ -84,6 +84,7 @@ func (c *call) sameKey() bool { return c.keys[0] == c.keys[1] }
 
 // copyValue copies a value and the expiry of the first key to the second key.
 func (c *call) copyValue(v []byte) {
+	c.willGrow(1, len(v))
 	b := c.scratch(len(v))
 	copy(b, v)
 	c.txn.SetAs(c.txn.Type(c.keys[0]), c.keys[1], b, c.expireAt(0))

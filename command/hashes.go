@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/engine"
 )
 
 // hashRows returns the rows of the commands on hashes.
@@ -108,9 +109,23 @@ func cmdHGet(c *call) { c.replyField(c.hash(0), c.args[2]) }
 func cmdHMGet(c *call) {
 	h := c.hash(0)
 	c.w.Array(len(c.args) - 2)
-	for _, field := range c.args[2:] {
+	mark, measured := c.w.Len(), false
+	for i, field := range c.args[2:] {
+		if !measured && c.w.Len()-mark >= engine.Large { // it may name a large field many times
+			measured = true
+			c.w.Expect(valueBytes(h, c.args[2+i:]))
+		}
 		c.replyField(h, field)
 	}
+}
+
+// valueBytes returns the length of the values of some fields together.
+func valueBytes(h *collection.Hash, fields [][]byte) (n int) {
+	for _, field := range fields {
+		v, _ := h.Get(field)
+		n += len(v)
+	}
+	return n
 }
 
 // replyField replies the value of a field, or null.
@@ -221,7 +236,7 @@ func cmdHRandField(c *call) {
 	switch {
 	case c.failed:
 	case len(c.args) > 2:
-		replyRandom(c, randomLen(h.Len(), count), both, randomItems(h.Len(), count, h.All(), h.Random), reply)
+		replyRandom(c, h.Len(), count, both, randomItems(h.Len(), count, h.All(), h.Random), reply)
 	case h.Len() == 0:
 		c.w.Null()
 	default:

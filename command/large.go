@@ -37,6 +37,7 @@ func (c *call) edit(i, at int, part []byte) bool {
 	if c.usesMuch(size) {
 		return false
 	}
+	c.willGrow(i, size)
 	b := c.scratch(size)
 	if n := move(b, old); n < at {
 		zero(b[n:at]) // scratch memory is not zeroed

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/lua"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -34,6 +35,9 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		err = x.callWithoutKeys()
 	} else if err = x.addKeys(); err == nil {
 		err = x.decide()
+	}
+	if w.TooLong() {
+		return nil, lua.ErrMemory
 	}
 	if err == nil {
 		x.note(r, time.Since(x.began)-began, false)
@@ -111,10 +115,12 @@ func (x *interpreter) decide() error {
 	if c.failed {
 		return nil
 	}
-	if err := c.srv.guarded(c.row.full, func() error { c.decide(c.txn); return nil }); err != nil {
-		return errPanicked
-	}
+	err := c.srv.guarded(c.row.full, func() error { c.decide(c.txn); return nil })
 	switch {
+	case err == errValueTooLarge:
+		return err
+	case err != nil:
+		return errPanicked
 	case c.txn.NeedsLog(), !c.txn.Replicated() && c.txn.Again():
 		return errAgain
 	case c.txn.Left() && !c.txn.Unlocked(): // the command is too large for the time with locks

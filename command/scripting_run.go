@@ -56,7 +56,14 @@ type interpreter struct {
 
 func newInterpreter() *interpreter {
 	return &interpreter{state: lua.NewState(),
-		replies: [2]*resp.Writer{resp.NewWriter(2, nil), resp.NewWriter(3, nil)}}
+		replies: [2]*resp.Writer{newCallWriter(2), newCallWriter(3)}}
+}
+
+// newCallWriter returns a writer for the replies that a script gets.
+func newCallWriter(proto int) *resp.Writer {
+	w := resp.NewWriter(proto, nil)
+	w.SetLimit(lua.MaxMemory)
+	return w
 }
 
 // runScript runs a script with n keys among its arguments.
@@ -126,7 +133,7 @@ func (x *interpreter) clean() {
 	x.call = call{keys: x.call.keys[:0], pos: x.call.pos[:0]}
 	for i, w := range x.replies {
 		if cap(w.Bytes()) > keepArgs {
-			x.replies[i] = resp.NewWriter(w.Proto(), nil)
+			x.replies[i] = newCallWriter(w.Proto())
 		}
 	}
 }

@@ -172,7 +172,7 @@ func cmdSRandMember(c *call) {
 			}
 		}
 		pick := func() (member, _ []byte) { return s.Random(), nil }
-		replyRandom(c, randomLen(s.Len(), count), false, randomItems(s.Len(), count, all, pick),
+		replyRandom(c, s.Len(), count, false, randomItems(s.Len(), count, all, pick),
 			func(member, _ []byte) { c.w.Bulk(member) })
 	case s.Len() == 0:
 		c.w.Null()

@@ -306,10 +306,19 @@ func sortNumber(b []byte) (float64, bool) {
 	return f, inRange && ok && (f == 0 || math.Abs(f) >= least)
 }
 
+// A SORT with more than fewGets GET options may return or store at most maxSorted values.
+const (
+	fewGets   = 16
+	maxSorted = 1 << 24
+)
+
 // replySorted replies or stores the elements that SORT has found, or what GET asks for.
 func (c *call) replySorted(o *sorting, found [][]byte) {
 	if len(o.gets) == 0 {
 		o.gets = []keyPattern{{self: true}}
+	}
+	if len(o.gets) > fewGets && len(found)*len(o.gets) > maxSorted {
+		c.stop("ERR SORT would return more than 16777216 values with more than 16 GET options")
 	}
 	if !o.store {
 		c.w.Array(len(found) * len(o.gets))

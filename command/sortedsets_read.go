@@ -100,7 +100,7 @@ func cmdZRandMember(c *call) {
 	switch {
 	case c.failed:
 	case len(c.args) > 2:
-		replyRandom(c, randomLen(z.Len(), count), withScores, func(yield func([]byte, float64) bool) {
+		replyRandom(c, z.Len(), count, withScores, func(yield func([]byte, float64) bool) {
 			for i := range randomPositions(z.Len(), count) {
 				if !yield(z.At(i)) {
 					return

@@ -241,9 +241,10 @@ func (c *call) decideAlone(t *replica.Txn) {
 
 // decideLate is Decide outside of the session's turn. It checks the memory again, because other
 // clients may have used it meanwhile, and so may earlier commands of the same transaction, which the
-// store does not know of yet. It returns an error if the command has panicked. The whole transaction
-// changes nothing then.
+// store does not know of yet. It returns an error if the command has panicked, or has exceeded a bound of
+// a cluster. The whole transaction changes nothing then.
 func (c *call) decideLate(t *replica.Txn) error {
+	mark := c.w.Len()
 	err := c.srv.guarded(c.row.full, func() error {
 		if c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()) {
 			c.fail(errOOM)
@@ -254,6 +255,10 @@ func (c *call) decideLate(t *replica.Txn) error {
 		}
 		return nil
 	})
+	if c.w.TooLong() && c.srv.coordinator != nil { // the writer may not be the client's, which would close it
+		c.w.Restart(mark)
+		err = errReplyTooLong
+	}
 	if err != nil {
 		t.Abandon()
 		c.dropEvents()

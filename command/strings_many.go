@@ -7,6 +7,13 @@ import (
 )
 
 func cmdMGet(c *call) {
+	size := 0 // it may name a large key many times
+	for _, k := range c.keys {
+		if v, _ := c.txn.Get(k); c.txn.Type(k) == record.String {
+			size += len(v)
+		}
+	}
+	c.w.Expect(size)
 	c.w.Array(len(c.keys))
 	for i := range c.keys {
 		if v, ok := c.txn.Get(c.keys[i]); ok && c.txn.Type(c.keys[i]) == record.String {
