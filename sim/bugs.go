@@ -29,6 +29,7 @@ type Bugs struct {
 	OneRing     bool // during a change, writes need copies in the current ring only
 	WallClock   bool // expiry depends on the wall clock
 	TailCounts  bool // a node counts as complete after a power loss
+	AlwaysSafe  bool // a node always says that it is safe to stop
 
 	Logs exact.Faults
 	LogBugs

@@ -19,9 +19,12 @@ type Finale uint8
 
 // The finales.
 const (
-	NoFinale   Finale = iota
-	ForcedJoin        // a member is removed by force, and joins again with its data: CLUSTER JOIN with FORCE
-	Recovery          // a majority of the members is lost, and the others go on: CLUSTER RECOVER FORCE
+	NoFinale    Finale = iota
+	ForcedJoin         // a member is removed by force, and joins again with its data: CLUSTER JOIN with FORCE
+	Recovery           // a majority of the members is lost, and the others go on: CLUSTER RECOVER FORCE
+	Shrinking          // members leave until fewer than N are left, and others join
+	RollingLoss        // each member in turn loses its data as soon as it is safe to stop
+	Blocking           // clients wait for the items of a list; only with logs
 )
 
 // finaleOf returns the finale of a seed. The modulus has no factor in common with those of the other options.
@@ -31,6 +34,12 @@ func finaleOf(seed uint64) Finale {
 		return Recovery
 	case 5:
 		return ForcedJoin
+	case 7, 19:
+		return Shrinking
+	case 11, 23:
+		return RollingLoss
+	case 13:
+		return Blocking
 	}
 	return NoFinale
 }
@@ -44,6 +53,14 @@ func (c *cluster) playFinale() {
 		c.joinByForce()
 	case Recovery:
 		c.recover()
+	case Shrinking:
+		c.shrink()
+	case RollingLoss:
+		c.rollOver()
+	case Blocking:
+		if c.o.Logs {
+			c.block()
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -14,11 +15,17 @@ func TestFinales(t *testing.T) {
 	if os.Getenv("RLDB_SOAK") != "" {
 		runs = 300
 	}
-	for name, finale := range map[string]Finale{"recovery": Recovery, "forced join": ForcedJoin} {
+	for name, finale := range map[string]Finale{
+		"recovery": Recovery, "forced join": ForcedJoin, "leave below N": Shrinking, "rolling loss": RollingLoss,
+		"blocked clients": Blocking,
+	} {
 		of := func(seed uint64) Options {
 			o := OptionsOf(seed / 2)
 			if seed%2 == 1 {
 				o = OptionsWithLogs(seed / 2)
+			}
+			if finale == Blocking {
+				o = OptionsWithLogs(seed)
 			}
 			o.Finale, o.Work = finale, time.Second
 			o.Repeat = fmt.Sprintf("go test ./sim -run 'TestFinales/%.3s' -seed %d", name, seed)
@@ -39,4 +46,18 @@ func TestFinales(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestAFalseSignalIsNoticed shows that the checks of a rolling loss depend on the signal.
+func TestAFalseSignalIsNoticed(t *testing.T) {
+	for seed := range uint64(20) {
+		o := OptionsWithLogs(seed)
+		o.Finale, o.Work, o.Bugs.AlwaysSafe = RollingLoss, time.Second, true
+		for _, fault := range Run(o).Faults {
+			if strings.Contains(fault, "not linearizable") || strings.Contains(fault, "is lost") {
+				return
+			}
+		}
+	}
+	t.Error("no run has lost a write")
 }
