@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// calls are the calls of a link without an answer, in the order in which they began, which is also that of their
-// deadlines.
+// calls are the calls of a link without an answer, in the order in which they began.
 //
 // A call's frame is added to the outbox while mu is held and the call waits, and fail empties the outbox while it
 // holds mu. So the frame of a failed call is never sent afterwards.
@@ -26,7 +25,7 @@ type calls struct {
 // pending is a slot for a call. The ID of the call contains the index of the slot, and the number of its use.
 type pending struct {
 	id         uint64
-	deadline   time.Time
+	began      time.Time
 	done       func([]byte, error) // nil: the slot is free
 	prev, next int32
 }
@@ -41,7 +40,7 @@ func newCalls(most int, out *outbox) *calls {
 }
 
 // begin adds a call and returns its ID.
-func (c *calls) begin(deadline time.Time, done func([]byte, error)) (uint64, error) {
+func (c *calls) begin(now time.Time, done func([]byte, error)) (uint64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -59,7 +58,8 @@ func (c *calls) begin(deadline time.Time, done func([]byte, error)) (uint64, err
 	}
 	p := &c.slots[i]
 	p.id += 1 << slotBits
-	p.deadline, p.done, p.prev, p.next = deadline, done, c.newest, none
+	p.began, p.done = now, done
+	p.prev, p.next = c.newest, none
 	if c.newest == none {
 		c.oldest = i
 	} else {
@@ -119,11 +119,11 @@ func (c *calls) end(id uint64, answer []byte, err error) {
 	done(answer, err)
 }
 
-// expire ends the calls whose deadline has passed, and returns their number.
-func (c *calls) expire(now time.Time) (n int) {
+// expire ends the calls that began at a time or earlier, and returns their number.
+func (c *calls) expire(until time.Time) (n int) {
 	for ; ; n++ {
 		c.mu.Lock()
-		if c.oldest == none || now.Before(c.slots[c.oldest].deadline) {
+		if c.oldest == none || until.Before(c.slots[c.oldest].began) {
 			c.mu.Unlock()
 			return n
 		}

@@ -35,7 +35,7 @@ func TestCallsAgainstATwin(t *testing.T) {
 			case 0, 1, 2, 3:
 				number := next
 				next++
-				id, err := c.begin(now.Add(time.Second), func(_ []byte, err error) {
+				id, err := c.begin(now, func(_ []byte, err error) {
 					if _, twice := ended[number]; twice {
 						t.Fatalf("call %d ended twice", number)
 					}
@@ -62,7 +62,7 @@ func TestCallsAgainstATwin(t *testing.T) {
 					finish(0, ErrTimeout)
 				}
 				before := c.waiting()
-				if n := c.expire(now); n != before-len(waiting) {
+				if n := c.expire(now.Add(-time.Second)); n != before-len(waiting) {
 					t.Fatalf("%d calls ran out of time, want %d", n, before-len(waiting))
 				}
 			case 7:

@@ -11,6 +11,9 @@
 //
 // A call tells when its records were read, and the server converts that to its own clock: see age.go.
 //
+// A call whose frame arrives twice is carried out once. A node that is slow itself waits longer for its peers: see
+// timeout.go.
+//
 // The package must not know what the bytes mean, who is a member, or who owns a key.
 //
 // Invariant: whatever a peer or a stranger sends or does not send, a call ends within its timeout, and no queue,

@@ -18,7 +18,8 @@ import (
 //	2 bytes  zero
 //	8 bytes  number of the call, chosen by the caller
 //	8 bytes  a time of the caller's clock of ages, in ns. Of a call: when its oldest record was read, or 0 if it has
-//	         none. Of a ping: when the last pong came, or 0 if there was none. Of others 0.
+//	         none. Of a ping: when the last pong came, or 0 if there was none. Of a pong: no time, but the
+//	         sender's timeout, or 0 if it does not tell. Of others 0.
 //	4 bytes  CRC-32C of the header up to here and of the payload
 //
 // All numbers are big-endian.

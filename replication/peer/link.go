@@ -31,19 +31,21 @@ type Link struct {
 // Its goroutine, run, connects, sends pings, ends calls that take too long, and decides whether the peer answers. mu
 // guards that decision. A [Host] reads and writes, or goroutines that end with the connection.
 type link struct {
-	o     *PoolOptions
-	id    ID
-	addr  string
-	ctx   context.Context // ends with the link
-	end   context.CancelFunc
-	wake  chan struct{} // not empty: check the peer now
-	calls *calls
-	out   *outbox
-	room  []byte // memory for gathered requests; belongs to the writer of out
+	o       *PoolOptions
+	timeout *timeout // shared by all links
+	id      ID
+	addr    string
+	ctx     context.Context // ends with the link
+	end     context.CancelFunc
+	wake    chan struct{} // not empty: check the peer now
+	calls   *calls
+	out     *outbox
+	room    []byte // memory for gathered requests; belongs to the writer of out
 
 	began    time.Time
 	waiting  atomic.Int64 // time of clock since which a ping has no answer; 0: all are answered
 	rtt      atomic.Int64
+	told     atomic.Int64 // the peer's timeout; 0: not known
 	age      callerAge
 	received atomic.Uint64
 
@@ -56,17 +58,17 @@ type link struct {
 	since time.Time
 }
 
-func newLink(o *PoolOptions, id ID, addr string) *link {
+func newLink(o *PoolOptions, t *timeout, id ID, addr string) *link {
 	out := newOutbox(o.MaxQueued)
 	ctx, end := context.WithCancel(context.Background())
 	return &link{
-		o: o, id: id, addr: addr, ctx: ctx, end: end, wake: make(chan struct{}, 1),
+		o: o, timeout: t, id: id, addr: addr, ctx: ctx, end: end, wake: make(chan struct{}, 1),
 		calls: newCalls(o.MaxQueue, out), out: out, since: time.Now(), began: time.Now(),
 	}
 }
 
 func (l *link) start(since time.Duration, request []byte, done func([]byte, error)) {
-	id, err := l.calls.begin(time.Now().Add(l.o.Timeout), done)
+	id, err := l.calls.begin(time.Now(), done)
 	if err != nil {
 		done(nil, err)
 		return
@@ -79,7 +81,7 @@ func (l *link) start(since time.Duration, request []byte, done func([]byte, erro
 
 // gather is start for a request that is created when it is about to be sent.
 func (l *link) gather(request func([]byte) (time.Duration, []byte), done func([]byte, error)) {
-	id, err := l.calls.begin(time.Now().Add(l.o.Timeout), done)
+	id, err := l.calls.begin(time.Now(), done)
 	if err != nil {
 		done(nil, err)
 		return
@@ -181,7 +183,8 @@ func (l *link) verdict(cause error) {
 
 // connect opens a connection and does the handshake.
 func (l *link) connect() (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(l.ctx, l.o.Timeout)
+	limit, _ := l.timeout.limit(time.Now())
+	ctx, cancel := context.WithTimeout(l.ctx, limit)
 	defer cancel()
 	c, err := l.o.Dial(ctx, "tcp", l.addr)
 	if err != nil {
@@ -244,63 +247,6 @@ func timedOut(err error) error {
 	return err
 }
 
-// attend sends pings and checks timeouts until the connection ends.
-func (l *link) attend(broken <-chan error) error {
-	l.waiting.Store(0)
-	last := time.Now()
-	pinged := last
-	l.ping()
-	timer := time.NewTimer(l.rest(0))
-	defer timer.Stop()
-	for {
-		select {
-		case <-l.ctx.Done():
-			return ErrClosed
-		case err := <-broken:
-			return fmt.Errorf("the connection broke: %w", err)
-		case <-l.wake:
-			l.ping()
-		case <-timer.C:
-			now := time.Now()
-			// If this process was stopped itself, the time says nothing about the peer.
-			if since := l.waiting.Load(); since != 0 && now.Sub(last) > l.o.Timeout/2 {
-				l.waiting.CompareAndSwap(since, l.clock()) // unless the answer has just come
-			}
-			last = now
-			if l.calls.expire(now) > 0 {
-				l.ping()
-			}
-			if since := l.waiting.Load(); since != 0 && l.clock()-since > int64(l.o.Timeout) {
-				return ErrTimeout
-			}
-			if now.Sub(pinged) >= l.o.Beat {
-				pinged = now
-				l.ping()
-			}
-			timer.Reset(l.rest(now.Sub(pinged)))
-		}
-	}
-}
-
-// rest returns for how long attend need not check the time. If nothing is late or could be soon, that is until the
-// next ping, because an idle node should wake rarely.
-func (l *link) rest(sincePing time.Duration) time.Duration {
-	look := max(l.o.Timeout/20, time.Millisecond)
-	since := l.waiting.Load()
-	if l.calls.waiting() > 0 || since != 0 && l.clock()-since > int64(l.o.Beat/2) {
-		return look
-	}
-	return max(look, min(l.o.Beat-sincePing, l.o.Timeout/4))
-}
-
-// ping sends a ping, unless the previous one has no answer yet.
-func (l *link) ping() {
-	if now := l.clock(); l.waiting.CompareAndSwap(0, now) {
-		// If there is no room, the answers that are due will show whether the peer is there.
-		l.out.add(frame{kind: kindPing, id: uint64(now), stamp: l.age.ping(uint64(now))})
-	}
-}
-
 // clock returns the time since the link was created. It is never 0.
 func (l *link) clock() int64 { return int64(time.Since(l.began)) + 1 }
 
@@ -324,6 +270,7 @@ func (l *link) batch(r *frameReader) error {
 			l.age.ponged(f.id, l.o.Now())
 			rtt := max(l.clock()-int64(f.id), 1)
 			l.rtt.Store(rtt)
+			l.told.Store(int64(f.stamp))
 			l.o.Heard(l.id, f.payload, time.Duration(rtt))
 			l.o.Watcher.Up(l.id)
 		default:
@@ -342,6 +289,7 @@ type linkConn struct {
 	r      *frameReader
 	broken chan error    // why it has ended
 	gone   chan struct{} // closed at its end
+	probed atomic.Int64  // time of link.clock since which a call of Flush is due; 0: none is
 }
 
 // serve uses a connection until it ends, and returns why it did.
@@ -351,7 +299,7 @@ func (l *link) serve(c net.Conn) error {
 	x.r = newFrameReader(x.c, l.o.MaxFrame)
 	l.out.attach(x.c)
 	x.c.Begin()
-	err := l.attend(x.broken)
+	err := x.attend()
 	x.c.Close()
 	<-x.gone // nobody writes any more
 	l.out.attach(nil)
@@ -367,7 +315,12 @@ func (x *linkConn) Ready() error {
 }
 
 // Flush implements Guest.
-func (x *linkConn) Flush() error { return x.l.out.push(x.c) }
+func (x *linkConn) Flush() error {
+	if x.probed.Load() != 0 {
+		x.noteStall(x.probed.Swap(0))
+	}
+	return x.l.out.push(x.c)
+}
 
 // Gone implements Guest.
 func (x *linkConn) Gone(err error) {

@@ -30,8 +30,8 @@ type PoolOptions struct {
 	TLS     *tls.Config // nil: plain TCP; if it has GetConfigForClient, that returns the one for each connection
 	Host    Host        // may be nil
 
-	Timeout   time.Duration // of a call, a connection attempt, and of silence: 500 ms
-	Beat      time.Duration // between pings: 150 ms
+	Timeout   time.Duration // of a call, a connection attempt, and of silence: 500 ms; see also Pool.Slowness
+	Beat      time.Duration // between pings: 150 ms, or a third of the timeout if that is less
 	MaxFrame  int           // bytes of a payload: 16 MiB
 	MaxQueue  int           // calls to one peer that wait to be sent or answered: 65,536
 	MaxQueued int64         // bytes of their frames that wait to be sent: 64 MiB
@@ -60,6 +60,7 @@ const (
 // mu guards changes of links, which are made on a copy. It is never held while anything waits.
 type Pool struct {
 	o       PoolOptions
+	timeout timeout
 	running sync.WaitGroup // the goroutines of links
 	links   atomic.Pointer[map[ID]*link]
 
@@ -74,7 +75,6 @@ type frames struct{ sent, received uint64 }
 // NewPool makes a pool without peers.
 func NewPool(o PoolOptions) *Pool {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	o.Beat = cmp.Or(o.Beat, min(defaultBeat, o.Timeout/3))
 	o.MaxFrame = cmp.Or(o.MaxFrame, defaultMaxFrame)
 	o.MaxQueue = cmp.Or(o.MaxQueue, defaultMaxQueue)
 	o.MaxQueued = cmp.Or(o.MaxQueued, int64(defaultMaxQueued))
@@ -87,7 +87,7 @@ func NewPool(o PoolOptions) *Pool {
 	if o.Heard == nil {
 		o.Heard = func(ID, []byte, time.Duration) {}
 	}
-	p := &Pool{o: o}
+	p := &Pool{o: o, timeout: timeout{set: o.Timeout}}
 	p.links.Store(&map[ID]*link{})
 	return p
 }
@@ -111,7 +111,7 @@ func (p *Pool) SetPeers(peers map[ID]string) {
 	}
 	for id, addr := range peers {
 		if links[id] == nil {
-			links[id] = newLink(&p.o, id, addr)
+			links[id] = newLink(&p.o, &p.timeout, id, addr)
 			p.running.Go(links[id].run)
 		}
 	}

@@ -39,6 +39,7 @@ type ServerOptions struct {
 	Host    Host                 // may be nil
 	Now     func() time.Duration // the clock of ages; nil: a clock.Steady
 	Tell    func([]byte) []byte  // appends the content of pongs, at most 255 bytes; must not wait; nil: they are empty
+	Timeout func() time.Duration // returns the timeout that pongs tell: see Pool.ShortestTimeout; nil: they tell none
 	Log     *slog.Logger
 
 	Handshake   time.Duration // timeout of a handshake: 2 s
@@ -87,6 +88,9 @@ func NewServer(o ServerOptions) *Server {
 	}
 	if o.Tell == nil {
 		o.Tell = func(b []byte) []byte { return b }
+	}
+	if o.Timeout == nil {
+		o.Timeout = func() time.Duration { return 0 }
 	}
 	if o.Admit == nil {
 		o.Admit = func(ID) error { return nil }

@@ -23,6 +23,7 @@ type session struct {
 	bytes   atomic.Int64 // of their requests
 	running sync.WaitGroup
 	asked   []asked // memory for the next calls; belongs to the goroutine that reads
+	repeats repeats // belongs to it too
 
 	conn    net.Conn   // until it is carried, and for its address
 	mu      sync.Mutex // guards the fields below
@@ -134,10 +135,13 @@ func (p *session) batch() error {
 		switch f.kind {
 		case kindPing:
 			p.age.pinged(f.stamp, p.s.o.Now())
-			if !p.out.add(frame{kind: kindPong, id: f.id, payload: p.s.o.Tell(nil)}) {
+			if !p.out.add(frame{kind: kindPong, id: f.id, stamp: p.s.o.Timeout(), payload: p.s.o.Tell(nil)}) {
 				return errSlow
 			}
 		case kindCall:
+			if !p.repeats.note(f.id) {
+				break // the first frame gets the answer
+			}
 			if !p.call(f) {
 				return errSlow
 			}

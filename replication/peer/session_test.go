@@ -188,7 +188,7 @@ func TestRequestBytesAreBounded(t *testing.T) {
 	if f, err := r.next(); err != nil || f.kind != kindAnswer || f.id != 0 {
 		t.Fatalf("the long call: %+v, %v", f, err)
 	}
-	c.Write(callFrames("y"))
+	c.Write(appendFrame(nil, frame{kindCall, 2, 0, []byte("y")}))
 	<-d.began
 	d.open[1](nil, nil)
 	if f, err := r.next(); err != nil || f.kind != kindAnswer {
