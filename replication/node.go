@@ -30,6 +30,9 @@ type Options struct {
 	Lost    bool          // the node starts without records that it has acknowledged
 	Marks   repair.Keeper // keeps the marks of the data directory; nil: old copies of it are not noticed
 	Timeout time.Duration // of a call to another member
+	// LiveTimeout returns what takes the place of Timeout at present: the shortest timeout of this node and of the members
+	// that answer. It must not wait. nil: the timeout never changes.
+	LiveTimeout func() time.Duration
 
 	SetAside func(context.Context) error // see repair.Options
 
@@ -109,7 +112,8 @@ func New(o Options) *Node {
 	n.repair = repair.New(repair.Options{
 		Store: o.Store, Peers: others, N: o.N, W: o.Faults.sources(o), Sloppy: o.Sloppy,
 		Lost: o.Lost, Marks: o.Marks, Stale: stale, SetAside: o.SetAside, Status: o.Faults.status(),
-		Timeout: o.Timeout, Limit: n.repairLimit, RebalanceLimit: n.rebalanceLimit, Quiet: o.Quiet,
+		Timeout: o.Timeout, LiveTimeout: o.LiveTimeout,
+		Limit: n.repairLimit, RebalanceLimit: n.rebalanceLimit, Quiet: o.Quiet,
 		Progress: func(repair.Progress) { n.progressed() },
 		Tasks:    o.Tasks, Ages: o.Ages, Wall: o.Wall, Random: o.Random, Log: o.Log,
 	})
@@ -134,7 +138,7 @@ func (n *Node) newLogs() *exact.Log {
 		Read: func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error) {
 			return n.coordinator.ReadPlain(t, keys, strict)
 		},
-		RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
+		LiveTimeout: o.LiveTimeout, RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
 		SetAside: o.Logs.SetAside, Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})
 }

@@ -212,10 +212,17 @@ func TestScripts(t *testing.T) {
 			if r := Run(o); len(r.Faults) > 0 {
 				report(t, &o, &r)
 			}
-			o.Bugs = x.bugs
-			if found := strings.Join(Run(o).Faults, "\n"); !strings.Contains(found, "not linearizable") && !strings.Contains(found, "is lost") {
-				t.Errorf("the fault is not noticed: %q", found)
+			// Whether a client sees the fault also depends on the order of messages that the script leaves to chance.
+			var found string
+			for seed := range uint64(8) {
+				o := x.kind.options(1+seed, 3)
+				o.Bugs = x.bugs
+				found = strings.Join(Run(o).Faults, "\n")
+				if strings.Contains(found, "not linearizable") || strings.Contains(found, "is lost") {
+					return
+				}
 			}
+			t.Errorf("the fault is not noticed: %q", found)
 		})
 	}
 }

@@ -136,7 +136,7 @@ func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) 
 		} else if err == nil || err == ErrNoMajority {
 			break
 		}
-		_ = task.Pause(l.ctx, t, l.tick/20)
+		_ = task.Pause(l.ctx, t, l.tick()/20)
 	}
 	return 0, ErrInDoubt
 }

@@ -42,6 +42,8 @@ type Options struct {
 	Timeout   time.Duration // of a call to another member
 	ClaimLife time.Duration // how long a key without a value stays logged
 
+	// LiveTimeout returns what takes the place of Timeout at present. It must not wait. It may be nil.
+	LiveTimeout func() time.Duration
 	// The limits of copies for owners that are behind, and for members that gain a slot. They may be nil.
 	RepairLimit, RebalanceLimit *task.Limiter
 
@@ -104,7 +106,6 @@ type View struct {
 type Log struct {
 	o      Options
 	logged *replica.Logged
-	tick   time.Duration
 
 	view    atomic.Pointer[View]
 	epoch   atomic.Uint64 // grows with each view, and whenever a member stops answering
@@ -124,6 +125,7 @@ type Log struct {
 	wary     atomic.Int64 // the tick from which writes may be tentative again
 	open     atomic.Int64 // jobs
 	copying  atomic.Int32 // tasks that bring followers up to date
+	surveys  atomic.Int32 // tasks that answer surveys
 	kept     atomic.Int64 // bytes of recent writes
 	listed   atomic.Int32 // number of states at the last survey
 	batchID  atomic.Uint64
@@ -159,7 +161,7 @@ const (
 // New returns a Log, which carries out nothing before Start. Nobody may use the store yet.
 func New(o Options) *Log {
 	l := &Log{
-		o: o, logged: o.Store.OpenLogged(o.ClaimLife), tick: min(o.Timeout, 500*time.Millisecond) / 5,
+		o: o, logged: o.Store.OpenLogged(o.ClaimLife),
 		levels: map[ring.ID]level{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
 		breaks: map[ring.ID]uint64{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
 	}
@@ -185,6 +187,15 @@ func (l *Log) Close() {
 	}
 	l.loops.Wait()
 	l.watchBatches()
+}
+
+// tick returns the length of a tick.
+func (l *Log) tick() time.Duration {
+	timeout := l.o.Timeout
+	if l.o.LiveTimeout != nil {
+		timeout = l.o.LiveTimeout()
+	}
+	return min(timeout, 500*time.Millisecond) / 5
 }
 
 func (l *Log) closed() bool { return l.ctx.Err() != nil }
@@ -367,9 +378,9 @@ func (l *Log) Prefetch(keys []engine.Key) {
 
 // tickLoop keeps the directory up to date, and ends what has waited for too long.
 func (l *Log) tickLoop() {
-	for last := l.o.Tasks.Now(); !l.closed(); l.tickNow.Wait(l.ctx, l.tick) {
+	for last := l.o.Tasks.Now(); !l.closed(); l.tickNow.Wait(l.ctx, l.tick()) {
 		l.prepare()
-		if now := l.o.Tasks.Now(); now-last >= l.tick {
+		if now := l.o.Tasks.Now(); now-last >= l.tick() {
 			last = now
 			l.ticks.Add(1)
 			if l.validStanding() == nil {

@@ -45,7 +45,7 @@ func (l *Log) Handle(from ring.ID, message []byte, answer func([]byte, error)) {
 	case kindAwait:
 		l.serveAwait(from, &r, answer)
 	case kindSurvey:
-		answer(l.answerSurvey(from, &r))
+		l.serveSurvey(from, message[2:], answer)
 	default:
 		answer(nil, slotlog.ErrFormat)
 	}

@@ -355,7 +355,7 @@ func (s *slot) pause(flag *bool) turn {
 // later counts a failure, and returns what makes a change after a pause.
 func (s *slot) later(change func()) turn {
 	s.failures++
-	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick/2)
+	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick()/2)
 	return turnFunc(func() {
 		d := most/4 + time.Duration(s.l.o.Random()%uint64(most))
 		s.l.o.Tasks.After(d, func() { s.change(change) })

@@ -1,8 +1,10 @@
 package exact
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +32,7 @@ const (
 
 const (
 	surveyTicks   = 50 // between two surveys if all is well
+	maxSurveys    = 64 // that are answered at the same time
 	surveyWorkers = 16 // slots that are brought up to date at the same time
 )
 
@@ -86,6 +89,23 @@ func (l *Log) current() *View {
 		return v
 	}
 	return nil
+}
+
+var errSurveys = errors.New("exact: too many surveys are being answered")
+
+// serveSurvey answers a message of kindSurvey in a task, because a look at all slots is too long for a connection loop.
+func (l *Log) serveSurvey(from ring.ID, message []byte, answer func([]byte, error)) {
+	if l.surveys.Add(1) > maxSurveys {
+		l.surveys.Add(-1)
+		answer(nil, errSurveys)
+		return
+	}
+	r := slotlog.NewReader(bytes.Clone(message))
+	l.goTask(func(task.Tasks) {
+		b, err := l.answerSurvey(from, &r)
+		l.surveys.Add(-1)
+		answer(b, err)
+	})
 }
 
 // answerSurvey answers a message of kindSurvey.
@@ -164,10 +184,10 @@ func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)
 func (l *Log) surveyLoop() {
 	x := surveyor{l: l}
 	for pause := time.Duration(0); !l.closed(); {
-		pause = min(max(2*pause, l.tick/8), 10*l.tick)
+		pause = min(max(2*pause, l.tick()/8), 10*l.tick())
 		wait := pause
 		if v := l.current(); v != nil && x.survey(v) {
-			pause, wait = 0, surveyTicks*l.tick
+			pause, wait = 0, surveyTicks*l.tick()
 		}
 		if l.surveyNow.Wait(l.ctx, wait) {
 			pause = 0

@@ -26,7 +26,7 @@ func (l *Log) sweepLoop() {
 	var others []uint16 // slots that are due at other members
 	var isOthers [engine.Slots]bool
 	var epoch uint64
-	for pause, round := l.tick, 0; task.Pause(l.ctx, t, pause) == nil; round++ {
+	for pause, round := l.tick(), 0; task.Pause(l.ctx, t, pause) == nil; round++ {
 		v, now, began := l.current(), l.now(), t.Now()
 		if v == nil || !l.On() {
 			continue
@@ -57,7 +57,7 @@ func (l *Log) sweepLoop() {
 			}
 			return nil
 		})
-		pause = max(l.tick, t.Now()-began)
+		pause = max(l.tick(), t.Now()-began)
 	}
 }
 

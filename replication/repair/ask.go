@@ -13,7 +13,7 @@ func (r *Repair) askLoop() {
 	for r.ctx.Err() == nil {
 		r.look()
 		r.askAll()
-		r.ask.Wait(r.ctx, r.tick)
+		r.ask.Wait(r.ctx, r.tick())
 	}
 }
 
@@ -85,9 +85,10 @@ func (r *Repair) answered(id ring.ID, q question, s remote.PeerStatus, err error
 
 // update finds out whether this node has become current, and publishes and logs its status.
 func (r *Repair) update() {
-	now := r.now()
+	now, timeout := r.now(), r.timeout()
 	r.mu.Lock()
 	f := r.freshness
+	f.lease, r.quiet.valid = timeout/2, min(2*timeout, r.o.Quiet/2)
 	began := f.behind && r.outage == nil
 	if began {
 		r.outage = &outage{now, r.pulled.Load()}
@@ -126,22 +127,27 @@ func (r *Repair) publish() {
 	r.o.Status.Set(current, r.freshness.informedUntil(), r.freshness.lost)
 }
 
-// PeerStatus implements remote.Repair.
+// PeerStatus implements remote.Repair. It runs on a connection loop, so it does not go through the hints: see note.
 func (r *Repair) PeerStatus(asker ring.ID) remote.PeerStatus {
 	s := remote.PeerStatus{Suspected: r.o.Peers.State(asker) == quorum.Down, Start: r.process, Current: r.Current()}
 	l := r.layout.Load()
+	holds := l != nil && r.holdsHints(l)
 	r.mu.Lock()
 	m := r.freshness.members[asker]
-	current := m != nil && m.current
+	switch {
+	case l != r.layout.Load() || l == nil:
+		s.Foreign = 1 // not known yet
+	case m != nil: // a stranger owns nothing
+		s.Foreign = m.note.answer(holds, m.current)
+	}
 	s.Suspicions, s.Ring, s.Quiet = r.suspicions[asker], r.ring(), r.quiet.own(r.now())
 	s.Mark, s.Known = r.directory.saved, r.directory.marks.known[asker]
 	r.mu.Unlock()
-	s.Foreign = r.hintsFor(l, asker, current)
 	if gate := r.o.Store.RingGate(); gate.Ring() < s.Ring || !gate.Quiet() {
 		s.Foreign = max(1, s.Foreign) // writes that were routed by an older ring may still arrive
 	}
-	if s.Foreign > 0 || !current {
-		r.deliver.Set()
+	if holds {
+		r.asked.Set()
 	}
 	return s
 }

@@ -27,7 +27,7 @@ type visit func() (missing bool, err error)
 func (r *Repair) visitAll(wake task.Signal, failed string, next func(skip func(ring.ID) bool) (ring.ID, visit)) {
 	logged := never
 	pauses := map[ring.ID]time.Duration{} // ends of the pauses
-	for wake.Wait(r.ctx, r.tick); r.ctx.Err() == nil; wake.Wait(r.ctx, r.tick) {
+	for wake.Wait(r.ctx, r.tick()); r.ctx.Err() == nil; wake.Wait(r.ctx, r.tick()) {
 		visited := map[ring.ID]bool{}
 		skip := func(id ring.ID) bool { return visited[id] || r.now() < pauses[id] }
 		for id, visit := next(skip); visit != nil && r.ctx.Err() == nil; id, visit = next(skip) {

@@ -124,19 +124,3 @@ func (r *Repair) heldFor(l *layout, owner ring.ID) (all []held) {
 	}
 	return all
 }
-
-// hintsFor returns how many records a member still lacks of the hints that this node had noted for it. The member
-// waits for them if it is not current, or is about to own the slot.
-func (r *Repair) hintsFor(l *layout, id ring.ID, current bool) (n int64) {
-	if l == nil {
-		return 1 // not known yet
-	}
-	all := r.heldFor(l, id)
-	r.hintsMu.Lock()
-	defer r.hintsMu.Unlock()
-	urgent := func(slot uint16) bool { return !current || !slices.Contains(l.view.Owners(slot), id) }
-	for _, x := range r.hints.asked(id, all, urgent) {
-		n += max(1, r.o.Store.RecordsIn(x.slot))
-	}
-	return n
-}

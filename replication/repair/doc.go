@@ -22,6 +22,7 @@
 //	catch up  makes all shared slots equal with the members that freshness names
 //	entropy   every second: compares with one other owner, at a bounded rate
 //	deliver   every 200 ms, and at once when a member returns or the view changes: delivers hints
+//	note      when members have asked: finds out which hints they lack: see notes.go
 //	takeover  fetches slots from one owner after the other, at a bounded rate
 //	reap      every second: removes dead records, and shortens version vectors, when nothing that they have
 //	          overwritten can come back: see reap.go

@@ -37,6 +37,8 @@ type member struct {
 	missedMe  bool // it has considered this node down since Repair.WasAway last returned true
 	missedAt  time.Duration
 
+	note note // what this node answers when the member asks for its hints
+
 	heard      bool // the fields of this block are from its answers
 	process    uint64
 	suspicions uint64
@@ -47,7 +49,7 @@ type member struct {
 	asked      uint64        // newest question that it answered
 	clear      time.Duration // when the newest question was asked to which it said that it does not suspect this node
 	answered   time.Duration // when the newest question was asked that it answered
-	noted      uint64        // question at which it noted its hints for this node: see hints.asked; 0: none
+	noted      uint64        // question at which it noted its hints for this node: see note; 0: none
 	delivered  uint64        // it has delivered all hints that it noted at this question
 
 	changed      uint64 // when the slots that it shares with this node last changed

@@ -21,7 +21,7 @@ type hints struct {
 
 type hintedSlot struct {
 	confirmed map[ring.ID]uint64 // digests
-	// noted says for a member that lacks something in the slot when that was noted: see asked.
+	// noted says for a member that lacks something in the slot when that was noted: see note.
 	noted      map[ring.ID]uint64
 	pause      time.Duration // between two attempts while an owner is away
 	next       time.Duration // not before
@@ -212,13 +212,20 @@ func (h *hints) lacks(id ring.ID, x held) bool {
 	return s == nil || !s.has(id, x.digest)
 }
 
-// asked handles the question of an owner whether it lacks hints. all are the slots that are held for it. It returns
-// those in which the owner still lacks something that was noted. If there are none, it notes what the owner lacks
-// now. While writes go on for another owner, which is away, there is no moment at which this one has everything, but
-// it gets everything that was there at one moment. urgent reports whether the owner waits for a slot, so that its
-// pause must end.
-func (h *hints) asked(id ring.ID, all []held, urgent func(slot uint16) bool) (lacks []held) {
-	var apart []*hintedSlot
+// note notes what an owner lacks now. all are the slots that are held for it. While writes go on for another owner, which
+// is away, there is no moment at which this one has everything, but it gets everything that was there at one moment.
+func (h *hints) note(id ring.ID, all []held) {
+	n := h.number()
+	for _, x := range all {
+		if s := h.slot(x.slot); !s.has(id, x.digest) {
+			s.noted[id] = n
+		}
+	}
+}
+
+// lacking returns those slots of all in which an owner still lacks something that was noted. urgent reports whether the
+// owner waits for a slot, so that its pause must end.
+func (h *hints) lacking(id ring.ID, all []held, urgent func(slot uint16) bool) (slots []uint16) {
 	for _, x := range all {
 		s := h.slot(x.slot)
 		if s.has(id, x.digest) {
@@ -229,17 +236,10 @@ func (h *hints) asked(id ring.ID, all []held, urgent func(slot uint16) bool) (la
 			s.next = 0
 		}
 		if s.noted[id] != 0 {
-			lacks = append(lacks, x)
-		}
-		apart = append(apart, s)
-	}
-	if len(lacks) == 0 {
-		n := h.number()
-		for _, s := range apart {
-			s.noted[id] = n
+			slots = append(slots, x.slot)
 		}
 	}
-	return lacks
+	return slots
 }
 
 // returned records that a member is back. It may have lost its data, so it is sent everything at once.

@@ -89,6 +89,15 @@ func TestHintsOfAnOwnerThatReturnsEmpty(t *testing.T) {
 	}
 }
 
+// asked is the question of an owner, with a look at the hints before and after it.
+func (h *hints) asked(id ring.ID, all []held, urgent func(uint16) bool) []uint16 {
+	lacks := h.lacking(id, all, urgent)
+	if len(lacks) == 0 {
+		h.note(id, all)
+	}
+	return lacks
+}
+
 // While writes go on for z, which is away, y learns that it has received everything that was there at one moment,
 // even if the slots are sent at different moments and y asks in between.
 func TestHintsAsAnotherOwnerAsks(t *testing.T) {

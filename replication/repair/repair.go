@@ -47,6 +47,8 @@ type Options struct {
 	Quiet         time.Duration // how long the cluster must be quiet before records are reaped; 0: a minute
 	Rate          int64         // bytes per second for anti-entropy; 0: 32 MiB
 	RebalanceRate int64         // bytes per second for slots that the next ring gives this node; 0: 32 MiB
+	// LiveTimeout returns what takes the place of Timeout at present. It must not wait. It may be nil.
+	LiveTimeout func() time.Duration
 	// Limit and RebalanceLimit take the place of the two rates, so that others can share them. They may be nil.
 	Limit, RebalanceLimit *task.Limiter
 	// Progress is called when this node has all records of such slots. It must not wait. It may be nil.
@@ -68,7 +70,6 @@ const (
 type Repair struct {
 	o       Options
 	process uint64 // random ID of this process
-	tick    time.Duration
 
 	entropyLimit  *task.Limiter
 	takeoverLimit *task.Limiter
@@ -77,7 +78,7 @@ type Repair struct {
 	cancel context.CancelFunc
 	loops  task.Group
 	// Signals that start the next round of a loop at once.
-	ask, catchUp, deliver, takeOver, saveMarks task.Signal
+	ask, catchUp, deliver, takeOver, saveMarks, asked task.Signal
 
 	layout atomic.Pointer[layout] // nil before the first view
 
@@ -122,7 +123,7 @@ func New(o Options) *Repair {
 		o.Status = o.Store.Status()
 	}
 	r := &Repair{
-		o: o, process: o.Random(), tick: min(o.Timeout, defaultTimeout) / 5,
+		o: o, process: o.Random(),
 		entropyLimit:  cmp.Or(o.Limit, task.NewLimiter(o.Tasks, o.Rate)),
 		takeoverLimit: cmp.Or(o.RebalanceLimit, task.NewLimiter(o.Tasks, o.RebalanceRate)),
 		quiet:         newQuiet(o.Quiet, min(2*o.Timeout, o.Quiet/2), o.Tasks.Now()),
@@ -130,7 +131,7 @@ func New(o Options) *Repair {
 		suspicions: map[ring.ID]uint64{}, contact: map[ring.ID]record.HLC{}, fetchSizes: map[ring.ID]int{},
 		requested: map[context.Context]context.CancelFunc{}, lastReaping: map[uint16]time.Duration{},
 	}
-	for _, s := range []*task.Signal{&r.ask, &r.catchUp, &r.deliver, &r.takeOver, &r.saveMarks} {
+	for _, s := range []*task.Signal{&r.ask, &r.catchUp, &r.deliver, &r.takeOver, &r.saveMarks, &r.asked} {
 		*s = o.Tasks.NewSignal()
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -143,9 +144,20 @@ func New(o Options) *Repair {
 // now returns the time of a monotonic clock.
 func (r *Repair) now() time.Duration { return r.o.Tasks.Now() }
 
+// timeout returns the timeout that holds at present.
+func (r *Repair) timeout() time.Duration {
+	if r.o.LiveTimeout == nil {
+		return r.o.Timeout
+	}
+	return r.o.LiveTimeout()
+}
+
+// tick returns the pause of the loops that look for work.
+func (r *Repair) tick() time.Duration { return min(r.timeout(), defaultTimeout) / 5 }
+
 // Start starts the loops. It must be called at most once.
 func (r *Repair) Start() {
-	loops := []func(){r.askLoop, r.catchUpLoop, r.entropyLoop, r.deliverLoop, r.takeoverLoop, r.reapLoop, r.marksLoop}
+	loops := []func(){r.askLoop, r.catchUpLoop, r.entropyLoop, r.deliverLoop, r.takeoverLoop, r.reapLoop, r.marksLoop, r.noteLoop}
 	for _, loop := range loops {
 		r.loops.Go(r.o.Tasks, loop)
 	}
