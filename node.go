@@ -182,6 +182,10 @@ func (n *node) followSettings(eng engine.Engine, level *slog.LevelVar) {
 		n.front.SetLimits(limits(now))
 		n.commands.SetSettings(settings(now))
 		level.Set(now.Level())
+		if n.cluster != nil {
+			n.cluster.SetTimeout(now.NodeTimeout)
+			n.cluster.SetRates(now.RepairRate, now.RebalanceRate)
+		}
 	})
 }
 

@@ -19,6 +19,9 @@ func (n *Node) Figures(r *metrics.Report) {
 	own.Figures(r)
 	if n.members.Load() != nil {
 		reportPeers(r, n.pool.Links())
+		slowness := n.pool.Slowness()
+		r.Field("rldb_slowness_ms", slowness.Milliseconds())
+		r.Metric("rldb_slowness_seconds", "How much longer this node waits for members, because it is slow itself.", slowness)
 	}
 }
 

@@ -74,6 +74,7 @@ type Node struct {
 	transport   transport
 	replication *replication.Node
 	complete    *completeness
+	timeout     liveTimeout
 
 	view     atomic.Pointer[membership.View] // the newest one; nil until Start
 	adopted  atomic.Pointer[membership.View] // the one that commands use; nil until there is one
@@ -100,6 +101,7 @@ func New(o Options) (*Node, error) {
 	}
 	n := &Node{o: o, log: o.Log, unlock: unlock, closing: make(chan struct{})}
 	n.merges.wake = make(chan struct{}, 1)
+	n.timeout.set(o.Timeout)
 	if err := n.openReplication(); err != nil {
 		unlock()
 		return nil, err
@@ -124,7 +126,7 @@ func (n *Node) openReplication() (err error) {
 	n.replication = replication.New(replication.Options{
 		Store: n.o.Store, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
 		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: marks, Logs: logs, SetAside: n.setAsideOldCopy,
-		RepairRate: n.o.RepairRate, RebalanceRate: n.o.RebalanceRate, Quiet: n.o.Quiet,
+		LiveTimeout: n.timeout.shortest, RepairRate: n.o.RepairRate, RebalanceRate: n.o.RebalanceRate, Quiet: n.o.Quiet,
 		Publish: func(channel, message []byte) { n.commands.Deliver(channel, message) },
 		Observe: n.observer(), Progress: n.tellProgress, Ages: now.Steady().Now, Wall: now.Milli, Log: n.log,
 	})
@@ -154,13 +156,14 @@ func (n *Node) Start(e Entry) error {
 	frame, waiting := frameBounds(n.o.Quorum.N)
 	n.server = peer.NewServer(peer.ServerOptions{
 		Now: now.Steady().Now, Tell: now.Tell, Self: n.identity, Admit: n.admit, Handler: n, TLS: e.PeerTLS, Host: e.Host,
-		Log: n.log, MaxFrame: frame, MaxRequests: waiting, MaxAnswers: waiting,
+		Log: n.log, MaxFrame: frame, MaxRequests: waiting, MaxAnswers: waiting, Timeout: n.timeout.own,
 	})
 	n.pool = peer.NewPool(peer.PoolOptions{
 		Now: now.Steady().Now, Heard: n.heardClock, Self: n.identity, Watcher: n, TLS: e.DialTLS, Host: e.Host,
 		Timeout: n.o.Timeout, MaxFrame: frame, MaxQueued: waiting,
 	})
 	n.transport.pool = n.pool
+	n.timeout.attach(n.pool)
 	for _, ln := range e.Listeners {
 		n.server.Serve(ln)
 	}
@@ -168,7 +171,7 @@ func (n *Node) Start(e Entry) error {
 	err := system.OpenPort("gossip-port", e.GossipPort, n.log, func() (err error) {
 		members, err = membership.Open(membership.Options{
 			Dir: n.o.Dir, Name: n.o.Name, Secret: n.o.Secret, Quorum: n.o.Quorum, CallTimeout: n.o.Timeout,
-			Join: n.o.Join, Self: e.Self, MoreBinds: e.MoreHosts,
+			LiveTimeout: n.timeout.own, Join: n.o.Join, Self: e.Self, MoreBinds: e.MoreHosts,
 			GossipBind: net.JoinHostPort(e.GossipHost, strconv.Itoa(e.GossipPort)),
 			Call:       n.greet, CallsWithTLS: n.o.ClientTLS != nil,
 			Empty:   func() bool { return n.o.Store.Keys() == 0 },

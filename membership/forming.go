@@ -252,7 +252,7 @@ func (c *core) greet(now time.Time, a ask) greeting {
 	}
 	g := greeting{
 		version: c.o.Self.Version, name: c.o.Name, cluster: c.snap.cluster, node: c.snap.self, Quorum: c.o.Quorum,
-		timeout: int(c.o.CallTimeout.Milliseconds()), peer: c.o.Self.Peer, gossip: c.o.Self.Gossip, met: c.snap.met,
+		timeout: c.o.timeoutMilli(), peer: c.o.Self.Peer, gossip: c.o.Self.Gossip, met: c.snap.met,
 	}
 	if c.pending != nil {
 		g.cluster = c.pending.cluster // joining may fail

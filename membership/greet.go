@@ -82,8 +82,8 @@ func (g greeting) judge(o Options, a ask) error {
 		return fmt.Errorf("%w: %d, %d, %d, not %d, %d, %d", ErrOtherQuorum, g.N, g.R, g.W, o.N, o.R, o.W)
 	case g.Sloppy != o.Sloppy:
 		return ErrOtherSloppy
-	case g.timeout != int(o.CallTimeout.Milliseconds()):
-		return fmt.Errorf("%w: %d ms, not %d", ErrOtherTimeout, g.timeout, o.CallTimeout.Milliseconds())
+	case g.timeout != o.timeoutMilli():
+		return fmt.Errorf("%w: %d ms, not %d", ErrOtherTimeout, g.timeout, o.timeoutMilli())
 	}
 	return nil
 }

@@ -18,10 +18,11 @@ type Options struct {
 	Name   string // name of the cluster; nodes with other names are rejected
 	Secret string // secret of the cluster, and the key of gossip; "" for none
 
-	// Quorum and CallTimeout must be the same on all members. A node that was paused calls itself
-	// current for at most half of its own timeout, and others write past it after theirs.
+	// A node joins only through a member with the same Quorum and CallTimeout.
 	Quorum
 	CallTimeout time.Duration // cluster-node-timeout, whole milliseconds
+	// LiveTimeout returns what takes the place of CallTimeout at present. It may be nil.
+	LiveTimeout func() time.Duration
 
 	Self Info // what this node tells the others about itself
 
@@ -83,6 +84,14 @@ type Info struct {
 type Quorum struct {
 	N, R, W int
 	Sloppy  bool
+}
+
+// timeoutMilli returns the present CallTimeout in milliseconds.
+func (o *Options) timeoutMilli() int {
+	if o.LiveTimeout == nil {
+		return int(o.CallTimeout.Milliseconds())
+	}
+	return int(o.LiveTimeout().Milliseconds())
 }
 
 // timing holds the intervals of a node.
