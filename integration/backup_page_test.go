@@ -111,13 +111,15 @@ func TestBackupPageWithOneNode(t *testing.T) {
 	restores("From a stopped node")
 }
 
-func TestBackupPageWithACluster(t *testing.T) {
+// TestBackupOfACluster restores a cluster from copies that were made at different times.
+func TestBackupOfACluster(t *testing.T) {
 	t.Parallel()
 	p := newBackupPage(t)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, flags: forwarding})
 	for _, n := range c.nodes {
 		c.waitHealthy(c.nodes...)
 		n.doUntilOK("SADD", "set", n.name)
+		n.doUntilOK("SET", n.name, "v")
 		must(t, p.run(n, "A cluster"))
 	}
 	c.waitHealthy(c.nodes...)
@@ -129,5 +131,10 @@ func TestBackupPageWithACluster(t *testing.T) {
 	c.waitHealthy(c.nodes...)
 	if f := c.nodes[0].doUntilOK("SCARD", "set"); f.str() != "3" {
 		t.Errorf("the restored cluster has %q members of the set, want 3", f.raw)
+	}
+	for _, n := range c.nodes {
+		if f := c.nodes[0].doUntilOK("GET", n.name); f.str() != "v" {
+			t.Errorf("%s is %q in the restored cluster", n.name, f.raw)
+		}
 	}
 }
