@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,7 +26,7 @@ func newBackupPage(t *testing.T) *backupPage {
 }
 
 // commands returns those of the first block below a heading.
-func (p *backupPage) commands(heading string) (all []example) {
+func (p *backupPage) commands(heading string) (all []string) {
 	_, section, found := strings.Cut(p.text, "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	block := fence.FindStringSubmatch(section)
@@ -32,11 +34,11 @@ func (p *backupPage) commands(heading string) (all []example) {
 		p.t.Fatalf("docs/backup.md has no commands below %q", heading)
 	}
 	for line := range strings.Lines(strings.ReplaceAll(block[2], "&&\n", "&&")) {
-		if command, isCommand := strings.CutPrefix(line, "$ "); isCommand {
-			all = append(all, example{command: strings.TrimSpace(command)})
-		} else {
-			all[len(all)-1].output += line
+		command, isCommand := strings.CutPrefix(line, "$ ")
+		if !isCommand {
+			p.t.Fatalf("%q is no command", line)
 		}
+		all = append(all, command)
 	}
 	return all
 }
@@ -47,11 +49,12 @@ func (p *backupPage) shell(n *clusterNode, command string) (string, error) {
 	copies := filepath.Join(p.root, n.name)
 	must(p.t, os.MkdirAll(copies, 0o700))
 	command = strings.NewReplacer("/var/lib/rldb", n.dir, "/backups/", p.root+"/", "/backup/", copies+"/",
-		"db1:6379", n.addr(), "new1:6379", p.target).Replace(command)
-	functions := fmt.Sprintf(`systemctl() { printf %%s "$*" >%q; }; rldb() { %q "$@"; }; redis-cli() { command redis-cli -p %d "$@"; }; `,
-		request, n.path, n.port)
-	cmd := exec.CommandContext(p.t.Context(), "bash", "-c", functions+command)
-	cmd.Dir, cmd.Env = p.root, append(childEnv(), fmt.Sprint("RLDB_PORT=", n.port))
+		"db1:6379", n.addr(), "new1:6379", p.target, "--safe-to-stop", "--safe-to-stop "+n.addr()).Replace(command)
+	functions := fmt.Sprintf(`systemctl() { printf %%s "$*" >%q; }; rldb() { %q "$@"; }; `, request, n.path)
+	ctx, cancel := context.WithTimeout(p.t.Context(), toolTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-c", functions+command)
+	cmd.Dir, cmd.Env = p.root, childEnv()
 	out, err := cmd.CombinedOutput()
 	action, _ := os.ReadFile(request)
 	must(p.t, os.RemoveAll(request))
@@ -63,24 +66,15 @@ func (p *backupPage) shell(n *clusterNode, command string) (string, error) {
 	return string(out), err
 }
 
-// run runs the commands below a heading. It repeats a command with output until it prints that.
+// run runs all commands below a heading, and returns the errors of those that fail.
 func (p *backupPage) run(n *clusterNode, heading string) error {
-	var first error
-	for _, e := range p.commands(heading) {
-		try := func() error {
-			out, err := p.shell(n, e.command)
-			if err != nil || e.output != "" && !e.matches(out) {
-				return fmt.Errorf("$ %s\n%serror %w", e.command, out, err)
-			}
-			return nil
-		}
-		if e.output != "" {
-			eventually(p.t, agreeTimeout, "a command prints "+e.output, try)
-		} else if err := try(); first == nil {
-			first = err
+	var errs []error
+	for _, command := range p.commands(heading) {
+		if out, err := p.shell(n, command); err != nil {
+			errs = append(errs, fmt.Errorf("$ %s%s%w", command, out, err))
 		}
 	}
-	return first
+	return errors.Join(errs...)
 }
 
 func TestBackupPageWithOneNode(t *testing.T) {
@@ -117,7 +111,6 @@ func TestBackupOfACluster(t *testing.T) {
 	p := newBackupPage(t)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, flags: forwarding})
 	for _, n := range c.nodes {
-		c.waitHealthy(c.nodes...)
 		n.doUntilOK("SADD", "set", n.name)
 		n.doUntilOK("SET", n.name, "v")
 		must(t, p.run(n, "A cluster"))
