@@ -17,6 +17,8 @@ import (
 type council struct {
 	c   *cluster
 	all []*news // by number
+
+	stalled bool // it decides nothing, as without a majority
 }
 
 // news is a state of the cluster that nodes tell each other: its members and rings. It never
@@ -142,6 +144,9 @@ func (x *council) spread() {
 func (x *council) look() {
 	x.c.w.after(councilEvery, x.look)
 	x.spread()
+	if x.stalled {
+		return
+	}
 	now, o := x.news(), x.c.o
 	facts := x.facts()
 	if next, ok := now.rings.Next(o.R, o.W, facts); ok {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/membership/change"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
@@ -21,13 +22,19 @@ const operatorDelay = 7 * time.Second
 func (c *cluster) recover() {
 	w, h, all := c.w, c.harm, c.members()
 	left := 1 + w.chance.IntN(len(all)/2)
-	survivors, lost := all[:left], all[left:]
+	survivors, lost := slices.Clone(all[:left]), all[left:]
+	if w.one(2) {
+		survivors = append(survivors, c.beginChange(lost[0])...)
+	}
+	c.council.stalled = true
 	c.work(w.now + finaleWork)
 	w.run(w.now + w.between(0, finaleWork/2))
 	h.isolate(survivors[0], finaleWork/2) // so that the survivors differ
 	w.run(w.now + w.between(0, finaleWork/2))
 	for _, n := range lost {
-		n.die()
+		if !n.died {
+			n.die()
+		}
 	}
 	h.note("recovery", "only %d of %d members survive", left, len(all))
 	w.run(w.now + finaleWork + operatorDelay)
@@ -36,15 +43,37 @@ func (c *cluster) recover() {
 	for _, n := range lost {
 		n.in = false
 	}
+	c.council.stalled = false
 	w.tell("RING the members that do not answer are given up")
 	c.council.publish(c.council.news().rings, c.council.news().second)
 	for _, old := range lost {
+		if slices.ContainsFunc(survivors, func(n *node) bool { return n.peer == old.peer }) {
+			continue
+		}
 		w.after(w.between(0, finaleWork), func() { h.join(c.addNode(), old.peer) })
 	}
 	c.workWithFaults()
 	w.run(w.now + finaleWork)
 	c.workWithFaults() // the first clients may have found too few members
 	c.endFinale()
+}
+
+// beginChange begins a change of the ring: a node joins, or a member that is to be lost leaves, or is replaced. It
+// returns the newcomers.
+func (c *cluster) beginChange(doomed *node) (newcomers []*node) {
+	switch c.w.chance.IntN(3) {
+	case 0:
+		doomed.wish = change.Leave
+	case 1:
+		newcomers = append(newcomers, c.addNode())
+		c.harm.join(newcomers[0], newcomers[0].peer)
+	case 2:
+		doomed.die()
+		newcomers = append(newcomers, c.addNode())
+		c.harm.join(newcomers[0], doomed.peer)
+	}
+	c.w.run(c.w.now + councilEvery)
+	return newcomers
 }
 
 // restartHistory replaces the operations on each key by writes of what the survivors hold.

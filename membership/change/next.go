@@ -10,7 +10,7 @@ import (
 // about the members. facts must be sorted by ID. Two stewards that know different facts may
 // propose different decisions, but the members agree on one.
 //
-// A change under way ends when the owners in its target hold their slots, or is reverted. Otherwise,
+// A change under way ends when the owners in its target hold their slots, or is reverted or amended. Otherwise,
 // once the former ring is no longer needed, the next change begins. The first of these that applies
 // is chosen: replace a member that is down; remove all forgotten members at once, because none of
 // them can take over slots from another; let one member join; let one member leave.
@@ -21,6 +21,7 @@ func (x *Rings) Next(r, w int, facts []Fact) (Decision, bool) {
 	case d.Number == 0:
 		return Decision{}, false
 	case d.Target != nil && x.mustRevert(facts):
+		next.Target, next.Gone = x.amended(facts)
 		return next, true
 	case d.Target != nil:
 		next.Current, next.Former, next.Gone = d.Target, d.Current, d.Gone
@@ -64,11 +65,31 @@ func (x *Rings) mustRevert(facts []Fact) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(d.Target, func(m ring.Member) bool {
-		f, known := factOf(facts, m.ID)
-		_, replaced := newcomerFor(d, f, facts)
-		return known && !in(d.Current, m.ID) && (f.Wish == Forget || f.Wish == Leave || replaced)
+	return slices.ContainsFunc(d.Target, func(m ring.Member) bool { return withdrawn(d, m.ID, facts) })
+}
+
+// withdrawn reports whether a member outside the current ring must not join it any more.
+func withdrawn(d Decision, id ring.ID, facts []Fact) bool {
+	f, known := factOf(facts, id)
+	_, replaced := newcomerFor(d, f, facts)
+	return known && !in(d.Current, id) && (f.Wish == Forget || f.Wish == Leave || replaced)
+}
+
+// amended returns the target and the members that are gone if a change must go on instead of being
+// reverted, and otherwise nil. It must go on if so many members are forgotten that slots may have lost
+// their majority. A member that gains such a slot may have its newest copy, and a revert would drop that.
+func (x *Rings) amended(facts []Fact) (target []ring.Member, gone []ring.ID) {
+	d := x.Decision
+	gone = departed(d, facts)
+	forgotten := slices.DeleteFunc(slices.Clone(gone), func(id ring.ID) bool {
+		f, _ := factOf(facts, id)
+		return f.Wish != Forget
 	})
+	target = slices.DeleteFunc(without(d.Target, gone), func(m ring.Member) bool { return withdrawn(d, m.ID, facts) })
+	if 2*len(forgotten) < min(x.Copies, len(d.Current)) || len(target) == 0 {
+		return nil, nil
+	}
+	return target, gone
 }
 
 // departed returns the members of the current ring that were forgotten or replaced, ascending.

@@ -132,6 +132,9 @@ func TestNext(t *testing.T) {
 		{"all gaining members must be ready", "abcd>abc", "a=5 b=5 c d?", ""},
 		{"a change to fewer copies waits for all that remain", "abc>ab", "a=5 b c?", ""},
 		{"a change to fewer copies ends", "abc>ab", "a=5 b=5 c?", "ab<abc"},
+		{"a change goes on without a lost majority", "abc>abcd", "a b! c! d+", "abc>ad without bc"},
+		{"so does a replacement", "abc>abx without c", "a b! c! x+", "abc>ax without bc"},
+		{"unless none of its target is left", "abc>bc", "a? b! c!", "abc"},
 		{"members that are gone stay in Gone", "abcd>abc without d", "a=5 b=5 c=5 d!", "abc<abcd without d"},
 		{"the gaining member is down and may come back", "abc>abcd", "a b c d+-", ""},
 		{"the joining member is forgotten", "abc>abcd", "a b c d!", "abc"},
@@ -140,7 +143,7 @@ func TestNext(t *testing.T) {
 		{"two members leave: the second one gains slots from the first", "abcd>acd", "a b? c d?", ""},
 		{"a gaining member is forgotten", "abcd>abc", "a b c! d?", "abcd"},
 		{"a member is forgotten while another joins", "abc>abcd", "a b c! d+", "abc"},
-		{"a second member is forgotten", "abcd>abc without d", "a b c! d!", "abcd"},
+		{"a second member is forgotten", "abcd>abc without d", "a b c! d!", "abcd>ab without cd"},
 		{"a member is replaced while another joins", "abc>abcd", "a b c- d+ x+@c", "abc"},
 		{"a replacement waits for the newcomer", "abc>acx without b", "a b- c x+@b", ""},
 		{"a second replaced member is in Gone already", "abc>acx without bc", "a b- c- x+@b y+@c", ""},
@@ -312,6 +315,12 @@ func (c *fakeCluster) obey() {
 	})
 }
 
+// amends reports whether a decision continues a change, and adds no member to its target.
+func amends(next, d Decision) bool {
+	added := slices.ContainsFunc(next.Target, func(m ring.Member) bool { return !in(d.Target, m.ID) })
+	return names(next.Current) == names(d.Current) && !added && len(next.Gone) > 0
+}
+
 // decide makes the next decision, if there is one, and checks that it may follow the last one.
 func (c *fakeCluster) decide(n, r, w int) bool {
 	c.rings = Compute(c.d, n, c.rings)
@@ -325,7 +334,7 @@ func (c *fakeCluster) decide(n, r, w int) bool {
 		c.t.Fatalf("decision %d is followed by number %d", c.d.Number, next.Number)
 	case c.d.Target == nil && (next.Target == nil || !same(next.Current, c.d.Current) || next.Former != nil):
 		c.t.Fatalf("%v is followed by %v, which does not keep the current ring", c.d, next)
-	case c.d.Target != nil && next.Target != nil:
+	case c.d.Target != nil && next.Target != nil && !amends(next, c.d):
 		c.t.Fatalf("%v is followed by %v, which is not the next step of the change", c.d, next)
 	case c.d.Target != nil && !same(next.Current, c.d.Current) &&
 		(!same(next.Current, c.d.Target) || !same(next.Former, c.d.Current)):

@@ -297,6 +297,15 @@ func (l *Log) owners(v *View, slot uint16) slotlog.Owners {
 	return o
 }
 
+// leaders returns the owners that may lead a slot.
+func (l *Log) leaders(v *View, slot uint16) []ring.ID {
+	if len(v.Gone) == 0 {
+		return v.Owners(slot)
+	}
+	o := l.owners(v, slot)
+	return o.Leaders()
+}
+
 // up reports whether a member can be called. This node always can.
 func (l *Log) up(v *View, id ring.ID) bool { return id == v.Self || l.o.Transport.Up(id) }
 
@@ -314,7 +323,7 @@ func voteIf(yes bool) slotlog.Vote {
 
 // first returns the owner that should lead a slot, except for some. It returns zero if none can be reached.
 func (l *Log) first(v *View, slot uint16, except []ring.ID) ring.ID {
-	owners := v.Owners(slot)
+	owners := l.leaders(v, slot)
 	will := func(id ring.ID) bool { return !slices.Contains(except, id) && l.up(v, id) && !l.Excludes(id) }
 	if id := v.Primary(slot); slices.Contains(owners, id) && will(id) {
 		return id

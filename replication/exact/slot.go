@@ -247,7 +247,7 @@ func (s *slot) nextSent(v *View) turn {
 	if j == nil {
 		return nil
 	}
-	if via := s.leadsInstead(v); !via.IsZero() && via != v.Self || !slices.Contains(v.Owners(s.n), v.Self) {
+	if via := s.leadsInstead(v); !via.IsZero() && via != v.Self || !slices.Contains(s.l.leaders(v, s.n), v.Self) {
 		j.Batch.refuse(via)
 	}
 	if j.Batch.refused.Load() {
@@ -261,7 +261,7 @@ func (s *slot) leadsInstead(v *View) ring.ID {
 	if s.via.IsZero() {
 		return s.via
 	}
-	if !s.behind && s.l.ticks.Load() > s.viaUntil || !s.l.up(v, s.via) || !slices.Contains(v.Owners(s.n), s.via) {
+	if !s.behind && s.l.ticks.Load() > s.viaUntil || !s.l.up(v, s.via) || !slices.Contains(s.l.leaders(v, s.n), s.via) {
 		s.via, s.behind = ring.ID{}, false
 	}
 	return s.via

@@ -43,10 +43,11 @@ func (all Voters) Quorum(o *Owners) bool { return o.enough(o.First, all.votes(an
 // more promises are needed.
 //
 // The candidate leads if a quorum has no greater version than its own. Otherwise another voter has writes that the
-// candidate lacks. That voter must then ask for a term itself, so that nobody has to wait for a copy.
+// candidate lacks. That voter must then ask for a term itself, so that nobody has to wait for a copy. If the owners
+// are stranded, all must answer, and the one with the greatest version leads.
 func (all Voters) Elect(o *Owners) (leader ring.ID, ok bool) {
-	best := all[0]
-	if o.Enough(all.votes(best.covers)) {
+	best, stranded := all[0], o.Stranded()
+	if !stranded && o.Enough(all.votes(best.covers)) {
 		return best.ID, true
 	}
 	for _, v := range all[1:] {
@@ -54,7 +55,7 @@ func (all Voters) Elect(o *Owners) (leader ring.ID, ok bool) {
 			best = v
 		}
 	}
-	return best.ID, o.Enough(all.votes(best.covers)) || all.Whole(o)
+	return best.ID, !stranded && o.Enough(all.votes(best.covers)) || all.Whole(o)
 }
 
 // covers reports whether v has all committed writes that w has ever accepted.

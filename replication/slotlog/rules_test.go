@@ -58,6 +58,19 @@ func TestElect(t *testing.T) {
 	}
 }
 
+// TestElectWithoutAMajority checks that the last copy of a write counts, even at an owner that only gains the slot.
+func TestElectWithoutAMajority(t *testing.T) {
+	x, y := ring.ID{8}, ring.ID{9}
+	o := &Owners{First: []ring.ID{a, x, y}, Second: []ring.ID{a, b, c}, Gone: []ring.ID{x, y}}
+	voters := Voters{{a, State{Version: Version{1, 1}}}, {b, State{}}, {c, State{Version: Version{1, 2}}}}
+	if leader, ok := voters[:2].Elect(o); ok {
+		t.Errorf("%v leads before all have answered", leader)
+	}
+	if leader, ok := voters.Elect(o); !ok || leader != c || len(o.Leaders()) != 3 {
+		t.Errorf("%v leads (%v), and %v may", leader, ok, o.Leaders())
+	}
+}
+
 func TestJudge(t *testing.T) {
 	old, now := Term(0).Next(1), Term(0).Next(2)
 	has := State{Version: Version{old, 4}, Promised: old}

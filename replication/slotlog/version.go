@@ -102,6 +102,29 @@ func (o *Owners) Has(id ring.ID) bool {
 	return slices.Contains(o.First, id) || slices.Contains(o.Second, id)
 }
 
+// Stranded reports whether the first ring has lost its majority for good, while a change leads to a second one. Any
+// owner of either ring may then have the last copy of a committed write.
+func (o *Owners) Stranded() bool {
+	if o.Second == nil {
+		return false
+	}
+	left := 0
+	for _, id := range o.First {
+		if !slices.Contains(o.Gone, id) {
+			left++
+		}
+	}
+	return 2*left <= len(o.First)
+}
+
+// Leaders returns the owners that may lead: those of the first ring, and all others if that is stranded.
+func (o *Owners) Leaders() []ring.ID {
+	if o.Stranded() {
+		return o.All()
+	}
+	return o.First
+}
+
 // Enough reports whether the votes are a quorum in each ring: a majority of full votes, or votes of all owners that
 // are not gone. In the second case nobody is left who could know more.
 func (o *Owners) Enough(vote func(ring.ID) Vote) bool {
