@@ -3,6 +3,7 @@ package lua
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	vm "github.com/yuin/gopher-lua"
@@ -57,7 +58,19 @@ func compile(text, name, constant string) (s *Script, err error) {
 	if !strings.Contains(text, "arg") {
 		dropArg(proto)
 	}
+	trim(proto)
 	return &Script{proto, names}, nil
+}
+
+// trim frees the unused parts of the memory that the compiler has reserved for each function.
+func trim(p *vm.FunctionProto) {
+	p.Code = slices.Clone(p.Code)
+	p.Constants = slices.Clone(p.Constants)
+	p.DbgSourcePositions = slices.Clone(p.DbgSourcePositions)
+	p.DbgCalls = append([]vm.DbgCall(nil), p.DbgCalls...) // Clone would keep the memory of an empty one
+	for _, inner := range p.FunctionPrototypes {
+		trim(inner)
+	}
 }
 
 // dropArg makes functions with a variable number of arguments not put them into the table arg, which

@@ -9,10 +9,11 @@ import (
 
 // The bounds of a script's text. The parser has none, and needs hundreds of bytes for each token.
 const (
-	maxSource  = 64 << 20 // bytes
-	maxHeader  = 64 << 10 // bytes of the first line, if that begins with #!
-	maxTokens  = 500_000
-	maxNesting = 10_000 // open brackets, blocks and operators. The exact limit is maxSyntax
+	maxSource    = 64 << 20 // bytes
+	maxHeader    = 64 << 10 // bytes of the first line, if that begins with #!
+	maxTokens    = 500_000
+	maxFunctions = 10_000
+	maxNesting   = 10_000 // open brackets, blocks and operators. The exact limit is maxSyntax
 )
 
 // checkSource returns an error if a text exceeds one of these bounds. It leaves other mistakes to the parser.
@@ -24,7 +25,7 @@ func checkSource(text, name string) error {
 		return fmt.Errorf("%s:1: chunk is longer than %d MB", name, maxSource>>20)
 	}
 	scanner, lexer := parse.NewScanner(strings.NewReader(text), name), new(parse.Lexer)
-	depth := 0
+	depth, functions := 0, 0
 	starts := []int{0} // the depth inside each open bracket or block
 	for range maxTokens + 1 {
 		token, err := scanner.Scan(lexer)
@@ -49,6 +50,12 @@ func checkSource(text, name string) error {
 		}
 		if depth > maxNesting {
 			return fmt.Errorf("%s:%d: chunk has too many syntax levels", name, token.Pos.Line)
+		}
+		if token.Type == parse.TFunction {
+			functions++
+		}
+		if functions > maxFunctions {
+			return fmt.Errorf("%s:%d: chunk has too many functions (the limit is %d)", name, token.Pos.Line, maxFunctions)
 		}
 	}
 	return fmt.Errorf("%s:1: chunk has too many tokens (the limit is %d)", name, maxTokens)

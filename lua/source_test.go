@@ -38,3 +38,21 @@ func TestLongSource(t *testing.T) {
 		}
 	}
 }
+
+// TestManyFunctions checks that functions, for each of which the compiler reserves 20 KB, are bounded and kept small.
+func TestManyFunctions(t *testing.T) {
+	const part = "a = function() end "
+	if _, err := Compile(strings.Repeat(part, 10_001), "user_script"); err == nil || !strings.Contains(err.Error(), "too many functions") {
+		t.Errorf("10,001 functions: %v", err)
+	}
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	script, err := Compile(strings.Repeat(part, 1000), "user_script")
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	if size := int64(after.HeapAlloc - before.HeapAlloc); err != nil || size > 4<<20 {
+		t.Errorf("1000 functions keep %d KB: %v", size>>10, err)
+	}
+	runtime.KeepAlive(script)
+}
