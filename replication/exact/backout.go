@@ -181,7 +181,7 @@ func (s *slot) backOut(t task.Tasks) {
 			s.mu.Unlock()
 			s.l.o.Log.Warn("cannot take back an unfinished copy of a slot's log", "slot", s.n, "err", err)
 		}
-		if errors.Is(err, engine.ErrCorrupt) || errors.Is(err, slotlog.ErrFormat) {
+		if isDamage(err) {
 			_ = s.discardSaved(t) // the slot stays incomplete, and no longer blocks elections
 		}
 		s.endTurn()
@@ -220,6 +220,32 @@ func (s *slot) backOutStep(t task.Tasks) (more bool, err error) {
 	s.mu.Unlock()
 	_ = s.discardSaved(t) // the next copy or start tries again
 	return false, nil
+}
+
+// endBackout empties the stack before the slot is dropped, because it does not record what that removes. If the entries
+// are to be kept, it takes an unfinished copy back first. The caller must have the turn.
+func (s *slot) endBackout(t task.Tasks, keep bool) (err error) {
+	s.mu.Lock()
+	more := keep && s.state.Incomplete && s.backout != noBackout
+	if more {
+		s.backout = backingOut
+	}
+	s.mu.Unlock()
+	for more {
+		more, err = s.backOutStep(t)
+	}
+	if s.l.closed() {
+		return errDeposed
+	}
+	if err != nil && !isDamage(err) {
+		return err
+	}
+	return s.discardSaved(t)
+}
+
+// isDamage reports whether an error of backOutStep says that the stack cannot be used.
+func isDamage(err error) bool {
+	return errors.Is(err, engine.ErrCorrupt) || errors.Is(err, slotlog.ErrFormat)
 }
 
 // offered returns the version that a candidate names in its requests for promises. The caller must hold mu.

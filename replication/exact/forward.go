@@ -120,6 +120,15 @@ func (s *slot) forwardLevel(to ring.ID, j *Job) turn {
 			return
 		}
 		s.redirected(to, r.via)
+		now := s.l.ticks.Load()
+		if r.lost { // it may have waited for a copy until now
+			j.since = now
+		}
+		if now-j.since > patience {
+			s.mu.Unlock()
+			j.end(errLate)
+			return
+		}
 		retry := s.later(func() { s.own.prepend(j) })
 		s.mu.Unlock()
 		retry.begin()

@@ -14,7 +14,8 @@ type standing struct {
 	asked    []contact // the members that could be reached, in the order of the view
 	answered []ring.ID // those of them that have reported their states
 	lagging  []ring.ID // owners that lack writes of a slot, or may have lost some
-	minority bool      // the owners of some slot that have answered are no quorum
+	unsure   bool      // some slot lacks the answers of a quorum, although more owners may yet answer
+	tick     int64     // at which the survey began
 }
 
 // contact is an unbroken period in which a member answers.
@@ -45,10 +46,11 @@ func (l *Log) ContactLost(id ring.ID) {
 	l.breaks[id]++
 }
 
-// validStanding returns the result of the last survey, or nil if the view or a contact has changed since it began.
+// validStanding returns the result of the last survey, or nil if that is old, or the view or a contact has changed since.
 func (l *Log) validStanding() *standing {
 	s := l.standing.Load()
-	if s == nil || s.view != l.view.Load() || !slices.Equal(s.asked, l.contacts(s.view)) {
+	if s == nil || s.view != l.view.Load() || l.ticks.Load()-s.tick > 2*surveyTicks ||
+		!slices.Equal(s.asked, l.contacts(s.view)) {
 		return nil
 	}
 	return s
@@ -57,8 +59,17 @@ func (l *Log) validStanding() *standing {
 // complete reports whether all members that were asked have answered.
 func (s *standing) complete() bool { return len(s.answered) == len(s.asked) }
 
+// noteQuorum notes whether enough owners of a slot have answered. If too few can be reached at all, the slot does not
+// count, because nobody can write it.
+func (s *standing) noteQuorum(o *slotlog.Owners, voters slotlog.Voters) {
+	silent := func(c contact) bool { return slices.Contains(o.First, c.id) && !slices.Contains(s.answered, c.id) }
+	if !voters.Quorum(o) && (len(s.answered) == 0 || slices.ContainsFunc(s.asked, silent)) {
+		s.unsure = true
+	}
+}
+
 // UpToDate returns the members that are known to have the logs of all slots that they own together with this node.
-// This node is among them only if a quorum of each slot has confirmed that.
+// This node is among them only if the other owners have confirmed that.
 func (l *Log) UpToDate() (members []ring.ID) {
 	v := l.view.Load()
 	if v == nil {
@@ -72,7 +83,7 @@ func (l *Log) UpToDate() (members []ring.ID) {
 		return nil
 	}
 	members = slices.Clone(s.answered)
-	if s.complete() && !s.minority {
+	if !s.unsure {
 		members = append(members, v.Self)
 	}
 	return slices.DeleteFunc(members, func(id ring.ID) bool { return slices.Contains(s.lagging, id) })
@@ -98,11 +109,22 @@ func (x *surveyor) noteLagging(n uint16, o *slotlog.Owners, voters slotlog.Voter
 	}
 }
 
+// lagTicks is how long this node must lag before it says so. A single survey may find a busy slot apart by chance.
+const lagTicks = 2
+
 // publish makes a standing the newest one.
-func (l *Log) publish(s *standing) {
+func (x *surveyor) publish(s *standing) {
+	l := x.l
 	lags := slices.Contains(s.lagging, s.view.Self)
-	if lags || s.complete() {
-		l.keepsUp.Store(!lags)
+	if lags && !x.lags {
+		x.lagsSince = s.tick
+	}
+	x.lags = lags
+	switch {
+	case lags && s.tick-x.lagsSince >= lagTicks:
+		l.keepsUp.Store(false)
+	case !lags && !s.unsure:
+		l.keepsUp.Store(true)
 	}
 	l.standing.Store(s)
 }

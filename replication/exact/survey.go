@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -202,7 +203,11 @@ type surveyor struct {
 	arrived  [engine.Slots]bool // by that decision
 
 	newest    [engine.Slots]slotlog.Version // of each slot at the previous survey
-	continues bool                          // that survey was complete, and its standing is valid
+	continues bool                          // the same members have answered that survey, and its standing is valid
+	lags      bool                          // that survey has found this node lagging
+	lagsSince int64                         // the tick of the first survey in a row that has
+
+	working atomic.Bool // a task does what an earlier survey has called for
 }
 
 // need is a slot that must be brought up to date.
@@ -217,25 +222,48 @@ func (x *surveyor) survey(v *View) (well bool) {
 	if x.decision != v.Decision {
 		x.decision, x.arrived = v.Decision, [engine.Slots]bool{}
 	}
-	previous := l.validStanding()
-	x.continues = previous != nil && previous.complete()
-	found := &standing{view: v, asked: l.contacts(v)}
+	found := &standing{view: v, asked: l.contacts(v), tick: l.ticks.Load()}
 	own := l.states()
 	reports := x.ask(v, own, found)
 	answered := found.complete()
+	previous := l.validStanding()
+	x.continues = previous != nil && slices.Equal(previous.answered, found.answered)
 	if now := l.current(); now == nil || now.Decision != v.Decision || now.Cluster != v.Cluster {
 		return false
 	}
 	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...), found)
-	l.publish(found)
+	x.publish(found)
 	l.caughtUp.Store(!todo.behind && answered)
 	l.o.Store.Status().SetUnsure(l.Lost())
 	if v.Moving && !todo.awaited && l.arrived.Swap(v.Decision) != v.Decision {
 		l.o.Progress()
 	}
-	x.level(todo.needs)
-	x.dropAll(v, todo.foreign)
-	return answered && !todo.awaited && !todo.behind && len(todo.needs) == 0 && len(found.lagging) == 0
+	begun := x.work(v, &todo)
+	return begun && answered && !todo.awaited && !todo.behind && len(todo.needs) == 0 && len(found.lagging) == 0
+}
+
+// work has a task do what a survey calls for. That may take as long as a copy, so it waits for one tick at most, and the
+// surveys go on. It returns false if the previous task has not ended.
+func (x *surveyor) work(v *View, t *todo) (begun bool) {
+	if len(t.needs) == 0 && len(t.foreign) == 0 {
+		return true
+	}
+	if x.working.Swap(true) {
+		return false
+	}
+	l := x.l
+	ended, began := l.o.Tasks.NewSignal(), l.o.Tasks.Now()
+	l.goTask(func(tasks task.Tasks) {
+		x.level(t.needs)
+		x.dropAll(v, t.foreign)
+		x.working.Store(false)
+		ended.Set()
+		if tasks.Now()-began >= l.tick() {
+			l.surveyNow.Set()
+		}
+	})
+	ended.Wait(l.ctx, l.tick())
+	return true
 }
 
 // todo is the outcome of a survey.
@@ -271,7 +299,9 @@ func (x *surveyor) judge(v *View, reports []*report, found *standing) (t todo) {
 		if changed && owns {
 			f = voters.Survey(&owners, v.Decision)
 			untouched = !slices.ContainsFunc(voters, func(v slotlog.Voter) bool { return v.State != slotlog.State{} })
-			found.minority = found.minority || !gains && !voters.Quorum(&owners)
+			if !gains {
+				found.noteQuorum(&owners, voters)
+			}
 		}
 		if owns && !gains && !untouched {
 			x.noteLagging(n, &owners, voters, f.Unused, found)
@@ -330,6 +360,7 @@ func (x *surveyor) ask(v *View, own []slotState, s *standing) (reports []*report
 			s.answered = append(s.answered, r.id)
 		}
 	}
+	slices.SortFunc(s.answered, ring.ID.Compare)
 	return reports
 }
 

@@ -180,6 +180,10 @@ func (l *Log) Clear(slot uint16, database uint8) (n int64, err error) {
 // drop removes this node's copy of a slot's log. If keep is set, it keeps the data as the first version of a new log.
 // The caller must have the turn.
 func (s *slot) drop(t task.Tasks, keep bool) error {
+	err := s.endBackout(t, keep)
+	if err != nil {
+		return err
+	}
 	s.mu.Lock()
 	from := s.state
 	s.mu.Unlock()

@@ -40,7 +40,8 @@ func (r *Repair) WasAway() bool {
 // awayWindow is the time within which the reports of several members count as one absence.
 const awayWindow = 2 * time.Second
 
-// wasAway applies the rule of failure detection: two members have considered this node down, or all that it reaches.
+// wasAway reports whether half of the members have considered this node down, or all that it reaches. Fewer cannot have
+// gone on without it.
 func (f *freshness) wasAway(now time.Duration) bool {
 	reachable, missed := 0, 0
 	for _, m := range f.members {
@@ -51,7 +52,7 @@ func (f *freshness) wasAway(now time.Duration) bool {
 			missed++
 		}
 	}
-	if missed == 0 || missed < min(2, reachable) {
+	if missed == 0 || missed < min(len(f.members)/2+1, reachable) {
 		return false
 	}
 	for _, m := range f.members {
