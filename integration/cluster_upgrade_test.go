@@ -10,9 +10,8 @@ import (
 	"testing"
 )
 
-// releasedBinary builds the last released version. It skips the test if the checkout has no history.
-func releasedBinary(t *testing.T) string {
-	const released = "9081ae3"
+// releasedBinary builds the version of a commit. It skips the test if the checkout has no history.
+func releasedBinary(t *testing.T, released string) string {
 	dir := t.TempDir()
 	if out, err := exec.Command("git", "-C", "..", "archive", "-o", filepath.Join(dir, "src.tar"), released).CombinedOutput(); err != nil {
 		t.Skipf("NOT TESTED: git does not have commit %s: %v: %s", released, err, out)
@@ -26,10 +25,10 @@ func releasedBinary(t *testing.T) string {
 	return filepath.Join(dir, "rldb")
 }
 
-// TestRollingUpgrade replaces the nodes of the last release one by one, goes back, and upgrades again. Counters work all
+// TestRollingUpgrade replaces the nodes of the first release one by one, goes back, and upgrades again. Counters work all
 // the time, and collections once all members are new.
 func TestRollingUpgrade(t *testing.T) {
-	old, current := releasedBinary(t), nodeBinary(t, true)
+	old, current := releasedBinary(t, "9081ae3"), nodeBinary(t, true)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, noNudge: true, prepare: func(c *testCluster) {
 		for _, n := range c.nodes {
 			n.path = old
@@ -71,6 +70,40 @@ func TestRollingUpgrade(t *testing.T) {
 	last.stop()
 	out, err := exec.Command(old, "--port", strconv.Itoa(last.port), "--cluster", "--dir", last.dir).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "format") {
-		t.Errorf("the last release opens a directory with logs: %v: %s", err, out)
+		t.Errorf("the first release opens a directory with logs: %v: %s", err, out)
 	}
+}
+
+// TestRollingUpgradeWithLogs replaces the nodes of the last release under load, and lets one of them go back. Each has
+// missed writes when it returns, so old and new nodes make copies for each other.
+func TestRollingUpgradeWithLogs(t *testing.T) {
+	old, current := releasedBinary(t, "86c9542"), nodeBinary(t, true)
+	c := startCluster(t, 3, clusterOptions{engine: "bitcask", flags: forwarding, prepare: func(c *testCluster) {
+		for _, n := range c.nodes {
+			n.path = old
+		}
+	}})
+	data := dataSet{database: 2, pairs: 400, size: 2000}
+	l := startExactLoad(t, c.nodes)
+	for _, step := range []struct {
+		node int
+		path string
+	}{{0, current}, {1, current}, {0, old}, {2, current}, {0, current}} {
+		n := c.nodes[step.node]
+		l.phase.Add(1)
+		l.waitAcked(t, 200)
+		l.use(c.without(n))
+		n.kill()
+		data.size++
+		data.write(c.without(n)[0])
+		n.path = step.path
+		n.start()
+		c.waitHealthy(c.nodes...)
+		l.use(c.nodes)
+		l.waitAcked(t, 200)
+		data.verify(n)
+	}
+	l.end()
+	l.check(t, c.nodes[0])
+	c.nodes[0].await("safe-to-stop")
 }
