@@ -29,6 +29,9 @@ func (w *Versioned) Winner(nowMilli int64) *Value {
 	return &w.Values[0]
 }
 
+// Shows reports whether the value with a dot takes precedence over all others that w has.
+func (w *Versioned) Shows(d Dot) bool { return len(w.Values) > 0 && w.Values[0].Dot == d }
+
 // Unseen appends the dots of w's values that sent has not seen, the greatest first. It is the reply
 // of a replica to a write of sent, after which the replica holds w. If none of these dots is
 // greater than those of sent's values, but that of a deletion is, the deletion comes first. The

@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/rldb/rldb/replication/exact"
+	"github.com/rldb/rldb/replication/remote"
+	"github.com/rldb/rldb/replication/replica"
 )
 
 // TestLaterWriteWinsAfterASplit cuts five nodes into two and three. The minority takes a SET, and the majority other
@@ -27,6 +31,8 @@ func TestLaterWriteWinsAfterASplit(t *testing.T) {
 			{"DEL of a set", op(del, key), []*operation{op(grow, key, "old")}, []*operation{op(del, key)}, "nil"},
 			{"a write that expires", op(swap, key, "old"), nil, []*operation{expiring()}, "nil"},
 			{"a later write", op(swap, key, "old"), nil, []*operation{op(swap, key, "new")}, "new"},
+			{"a first exact command", op(set, key, "new"), nil, []*operation{op(grow, key, "refused")}, "new"},
+			{"an earlier set", op(del, key), []*operation{op(grow, key, "member")}, nil, "+member"},
 			{"an earlier DEL", op(swap, key, "old"), []*operation{op(del, key)}, []*operation{op(del, key)}, "minority"},
 			{"an earlier write that expires", op(swap, key, "old"), []*operation{expiring()}, nil, "minority"},
 		} {
@@ -45,7 +51,7 @@ func TestLaterWriteWinsAfterASplit(t *testing.T) {
 						s.must(o, owners[0])
 					}
 					s.wait(200*time.Millisecond + lasts)
-					s.want(op(get, key), owners[0], "nil", "new") // this renews an old claim
+					s.want(op(get, key), owners[0], "nil", "new", "+member") // this renews an old claim
 					s.wait(lasts)
 					s.reunite()
 					s.wantEverywhere(key, x.want)
@@ -70,5 +76,39 @@ func TestSetAfterADeletionWithASlowClock(t *testing.T) {
 		s.must(op(set, key, "new"), owners[2])
 		s.heal()
 		s.wantEverywhere(key, "new")
+	})
+}
+
+// TestSetBelowAFlush has a SET meet the greater timestamp of a FLUSHALL that its node has missed. The first exact command
+// on the key then deletes the SET's value, which must not come back.
+func TestSetBelowAFlush(t *testing.T) {
+	onStage(t, layout{nodes: 3, n: 3}, func(s stage) {
+		const key = "key"
+		owners := s.ownersOf(key)
+		leader, late := owners[0], owners[2]
+		s.must(op(set, key, "old"), leader)
+		s.wait(300 * time.Millisecond)
+		sent := 0 // the SET goes to both other owners twice, before it is issued again
+		s.net.holds = func(m *message) bool {
+			writes := m.data[0] == remote.KindWrite
+			if writes && m.from == late.number {
+				sent++
+				return sent > 4
+			}
+			return m.to == late.number && (writes || exact.Handles(m.data))
+		}
+		late.process.time.last.Offset -= 200 * time.Millisecond // until its next step
+		var slots replica.SlotSet
+		slots.Add(keyOf(key).Slot)
+		leader.process.tasks.Go(func() {
+			if _, err := leader.process.replication.Coordinator().Clear(&slots); err != nil {
+				t.Error(err)
+			}
+		})
+		s.wait(20 * time.Millisecond)
+		s.await(op(set, key, "new"), late.process, 20*time.Millisecond)
+		s.want(op(del, key), leader, "new")
+		s.reunite()
+		s.wantEverywhere(key, "nil")
 	})
 }

@@ -184,6 +184,9 @@ func (w *overwrite) hear(a *writeReply) {
 	}
 }
 
+// unsure returns WriteAnswer.Unsure for this node.
+func (c *Coordinator) unsure() bool { return c.status.Unsure() || c.status.Lost() }
+
 func (w *overwrite) heardFrom(n Node, unsure bool) {
 	switch {
 	case !slices.Contains(w.owners, n) || slices.Contains(w.sure, n) || slices.Contains(w.unsure, n):
@@ -303,8 +306,16 @@ func (c *Coordinator) ClearDatabase(d uint8) (int64, error) {
 
 // clearLogged deletes the logged keys of some slots.
 func (c *Coordinator) clearLogged(slots []uint16) (n int64, err error) {
-	if !c.Logs() {
+	if c.o.Log == nil || !c.o.Log.TakesStrings() {
 		return 0, nil
+	}
+	for _, slot := range slots { // owners that cannot be reached may have a log that this node has missed
+		if r, err := c.routeOf(slot, Quorum{}, false); err == nil && !r.weak() && !c.o.Log.Reaches(slot) {
+			return 0, c.fromLog(exact.ErrNoMajority)
+		}
+	}
+	if err := c.o.Log.Discover(slots); err != nil {
+		return 0, c.fromLog(err)
 	}
 	var deleted atomic.Int64
 	err = task.Each(context.Background(), c.o.Tasks, clearAhead, slots, func(_ context.Context, slot uint16) error {

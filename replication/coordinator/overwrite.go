@@ -37,7 +37,7 @@ type overwrite struct {
 	clears       bool       // it belongs to a Clear, which deletes the logged values by itself
 	logged       bool       // a replica has a key in its log
 	replaces     record.HLC // the version of the logged value that it deletes
-	sure, unsure []Node     // owners that have said whether a key is logged: see WriteAnswer.Unsure
+	sure, unsure []Node     // owners that have replied: see WriteAnswer.Unsure
 
 	q         *quorum.Write
 	dirty     []Node // replicas that held greater dots when the records arrived
@@ -173,13 +173,16 @@ func (w *overwrite) decideHere(x *replica.Records) {
 		x.Put(y.key, &w.records[j].Versioned)
 	}
 	w.sightings = []sighting{{w.self, w.records, nil}}
-	w.heardFrom(w.self, w.c.status.Unsure())
+	w.heardFrom(w.self, w.c.unsure() || slices.ContainsFunc(old, func(f found) bool { return f.damaged }))
 }
 
 // complete sends the records until the outcome of the write is known.
 func (w *overwrite) complete(effects []quorum.Effect) error {
 	for {
 		if len(effects) > 0 && effects[0].Kind == quorum.Reissue {
+			if effects[0].Verify && !w.clears && !w.unread() {
+				return w.settle(w.W)
+			}
 			var err error
 			if effects, err = w.reissue(effects[1:]); err != nil {
 				return err
@@ -230,7 +233,7 @@ func (w *overwrite) sendAll(effects []quorum.Effect) (next []quorum.Effect) {
 		switch {
 		case e.Kind != quorum.Send:
 		case e.Target.Node == w.self: // the records are stored here, over everything that was here
-			next = w.q.Reply(quorum.WriteReply{Node: w.self, Round: e.Round})
+			next = w.q.Reply(quorum.WriteReply{Node: w.self, Round: e.Round, Unsure: slices.Contains(w.unsure, w.self)})
 		default:
 			w.sendTo(e, request)
 		}
@@ -243,7 +246,7 @@ func (w *overwrite) take(a *writeReply) []quorum.Effect {
 	if !w.count(a) {
 		return nil
 	}
-	r := quorum.WriteReply{Node: a.Target.Node, Round: a.Round, Outcome: a.outcome, Known: true}
+	r := quorum.WriteReply{Node: a.Target.Node, Round: a.Round, Outcome: a.outcome, Known: true, Unsure: a.answer.Unsure}
 	if a.outcome != quorum.OK {
 		r.Up = w.c.state(r.Node) != quorum.Down
 		if r.Up && a.Target.Owner() && a.outcome == quorum.Unknown && a.checks < maxChecks {

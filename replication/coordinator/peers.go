@@ -41,14 +41,14 @@ type Entry struct {
 type WriteAnswer struct {
 	Refused bool         // a conditional write did not cover everything; nothing was stored
 	Weak    bool         // a conditional write was stored by a replica that has lost other acknowledged data
-	Unsure  bool         // the replica may have forgotten that the keys are in its log
+	Unsure  bool         // the replica may have forgotten records of the keys, or that they are in its log
 	Held    []HeldAnswer // parallel to the records
 }
 
 // HeldAnswer is what a replica held of a key, after merging.
 type HeldAnswer struct {
 	Logged bool          // it has the key in its log
-	Known  bool          // the replica had seen the whole vector of the record before; only set if Unseen is not empty
+	Known  bool          // see quorum.WriteReply; only set if Unseen is not empty
 	Unseen []record.Dot  // see record.Versioned.Unseen
 	Vector record.Vector // of the replica's record; only set if Unseen is not empty or the write was refused
 }

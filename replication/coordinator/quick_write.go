@@ -53,10 +53,9 @@ type quickKey struct {
 	key    [1]engine.Key
 	record record.Versioned
 	ticket ticket
-	clean  int  // replicas that hold the record and nothing greater, and do not have the key in their logs
-	unsure int  // those of them that may have forgotten that; they count only when all owners have answered
-	copies int  // other owners that hold the record
-	logged bool // one of them has the key in its log
+	clean  int // replicas that hold the record and nothing greater, and do not have the key in their logs
+	unsure int // those of them that may have forgotten something; they count only if all owners are clean
+	copies int // other owners that hold the record
 }
 
 const (
@@ -155,7 +154,7 @@ func (q *quickWrite) Decide(r *replica.Records) {
 	}
 	t.RunStep()
 	now, unsure := q.c.o.Wall(), 0
-	if q.unsure = q.c.status.Unsure(); q.unsure {
+	if q.unsure = q.c.unsure(); q.unsure {
 		unsure = 1
 	}
 	for i := range plain.each {
@@ -164,7 +163,8 @@ func (q *quickWrite) Decide(r *replica.Records) {
 			old, _ := r.Versioned(i)
 			k.record.SetPut(old, q.c.store.Mint(k.key[0].Slot, old.Floor(nil), now), record.NewValue(data, expireAt))
 			r.Put(i, &k.record)
-			k.clean, k.unsure, k.copies, k.logged, q.made = 1, unsure, 0, false, q.made|1<<i
+			k.clean, k.unsure, k.copies = 1, unsure, 0
+			q.made |= 1 << i
 		}
 	}
 	q.since = q.c.o.Ages()
@@ -245,7 +245,7 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 	for i := range keys.each {
 		k := &q.keys[i]
 		k.count(&held[0], a.Unsure)
-		if held = held[1:]; k.clean-k.unsure >= q.W || k.clean >= q.W && k.copies == len(q.owners)-1 && !k.logged {
+		if held = held[1:]; k.clean-k.unsure >= q.W || k.clean == len(q.owners) {
 			m.open &^= 1 << i
 		}
 	}
@@ -266,7 +266,8 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 
 // count counts the answer of another owner that holds the record.
 func (k *quickKey) count(held *HeldAnswer, unsure bool) {
-	if k.copies, k.logged = k.copies+1, k.logged || held.Logged; k.isClean(held) && !held.Logged {
+	k.copies++
+	if k.isClean(held) && !held.Logged {
 		if k.clean++; unsure {
 			k.unsure++
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/quorum"
@@ -38,6 +39,45 @@ func (w *overwrite) reissue(sends []quorum.Effect) ([]quorum.Effect, error) {
 		return nil, w.c.inDoubt(err) // other nodes have the previous version of the write
 	}
 	return sends, nil
+}
+
+// unread reports whether no read has returned the write, and none will. The owners that count for reads have reported
+// something greater, but others have not: emptied ones, or those of the next ring. These may have begun to count since,
+// for example while this process was paused.
+//
+// A read first brings the greater records to W owners of each ring. If the others do not count even after that, no reader
+// has had them to itself.
+func (w *overwrite) unread() bool {
+	keys := keysOf(w.records)
+	if !w.outranked(keys) || w.second != nil && !w.outranked(keys) { // the second read shows that the change goes on
+		return false
+	}
+	return !slices.ContainsFunc(w.unsure, func(n Node) bool { return w.mayBeCurrent(n, keys[:1]) })
+}
+
+// outranked reads the keys by the write's ring, and reports whether what the write has met still takes precedence.
+func (w *overwrite) outranked(keys []engine.Key) bool {
+	r, err := w.covering().read(keys, w.c.milli())
+	if err != nil || r.ring != w.ring || r.logged && w.syncs() {
+		return false
+	}
+	for j, y := range w.changes {
+		if len(y.seen) > 0 && r.found[j].record.Shows(y.dot) {
+			return false
+		}
+	}
+	return true
+}
+
+// mayBeCurrent reports whether an owner says that it is current, or does not answer.
+func (w *overwrite) mayBeCurrent(n Node, keys []engine.Key) bool {
+	if n == w.self {
+		return w.c.status.Current()
+	}
+	a, err := task.Await(context.Background(), w.tasks, func(done func(HashAnswer, error)) {
+		w.c.o.Peers.Hash(n, w.ring, keys, done)
+	})
+	return err != nil || a.Current
 }
 
 // renewRecords makes new records for all changes, except where a later write of this node has replaced this one.
@@ -110,18 +150,32 @@ func (w *overwrite) settle(copies int) error {
 		_ = task.Pause(context.Background(), w.tasks, checkPause)
 		w.takeReady()
 	}
-	r, err := w.covering().read(keys, w.c.milli())
+	some := w.covering()
+	if w.isComplete(some, keys) {
+		return nil
+	}
+	all := some
+	all.R = len(w.owners) // one of the other owners may have a deletion of what is greater
+	if all.R > some.R && w.isComplete(all, keys) {
+		return nil
+	}
+	return w.unmet(copies)
+}
+
+// isComplete reads the keys by a route, and reports whether the write precedes what is found.
+func (w *overwrite) isComplete(by route, keys []engine.Key) bool {
+	r, err := by.read(keys, w.c.milli())
 	w.takeReady()
 	if err != nil {
-		return w.unmet(copies)
+		return false
 	}
 	w.pos, w.logged = max(w.pos, r.pos), w.logged || r.logged
 	for j := range w.changes {
 		if !w.precedes(j, &r.found[j].record) {
-			return w.unmet(copies)
+			return false
 		}
 	}
-	return nil
+	return true
 }
 
 // takeReady takes the replies that have arrived, because they may be further sightings.
@@ -180,10 +234,11 @@ type sighting struct {
 }
 
 // lacked returns the number of owners that had not seen d, a greater write than change j, at some moment since this
-// write began. If they are more than N−W, d was on fewer than W owners then.
+// write began. If they are more than N−W, d was on fewer than W owners then. An owner that may have forgotten d does not
+// count.
 func (w *overwrite) lacked(j int, d record.Dot) (n int) {
 	for _, owner := range w.owners {
-		if slices.ContainsFunc(w.sightings, func(s sighting) bool {
+		if !slices.Contains(w.unsure, owner) && slices.ContainsFunc(w.sightings, func(s sighting) bool {
 			return s.node == owner && !s.records[j].Versioned.Vector.Has(d) &&
 				(s.held == nil || !s.held[j].Vector.Has(d))
 		}) {

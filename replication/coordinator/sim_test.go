@@ -425,6 +425,7 @@ func (x *simNode) store1(w *WriteRequest) (a WriteAnswer) {
 		keys = append(keys, w.Checks[i].Key)
 	}
 	a.Held, a.Weak = make([]HeldAnswer, n), w.Conditional && x.store.Status().Lost()
+	a.Unsure = !w.Conditional && x.store.Status().Lost()
 	x.do(replica.Write, keys, func(r *replica.Records) {
 		for i := range keys {
 			a.Refused = a.Refused || w.Conditional && x.store.Status().Deciding(keys[i])
@@ -445,7 +446,8 @@ func (x *simNode) store1(w *WriteRequest) (a WriteAnswer) {
 				old, _ := r.Versioned(i)
 				known := old.Vector.Covers(w.Records[i].Versioned.Vector)
 				mergeInto(r, i, &w.Records[i].Versioned, &a.Held[i])
-				a.Held[i].Known = known
+				merged, values := record.Merge(old, &w.Records[i].Versioned), w.Records[i].Versioned.Values
+				a.Held[i].Known = known || len(values) > 0 && merged.Shows(values[0].Dot)
 			}
 		}
 	})

@@ -134,7 +134,7 @@ func (m *model) set(i int, value byte) {
 func (m *model) reply(q *Write, r WriteReply) []Effect {
 	switch {
 	case m.rule == eager && q.verdict == Pending && r.Round == q.round && r.Met:
-		return q.reissue()
+		return q.reissue(false)
 	case m.rule == knownIsClean && r.Known:
 		r.Met = false
 	}

@@ -69,6 +69,8 @@ type Effect struct {
 	Kind   Kind
 	Target Target
 	Round  int // of Send and Reissue; the reply must repeat it
+	// Verify says that a Reissue is only allowed if no read has returned the write, which the caller must find out.
+	Verify bool
 }
 
 // Outcome is how a call to a peer ended.

@@ -29,6 +29,12 @@ const maxRounds = 8
 // that uses the next decision may have brought this write to them. Therefore a replica that rejects
 // it counts as one that may have been clean: the write is not reissued, but starts again with the
 // newer ring.)
+//
+// An owner that has lost its data may have forgotten a greater write, so its clean reply is unsure. It counts only when
+// all replies are there, and none is dirty.
+//
+// Unsure owners, and those of a second ring, do not count for reads when they reply, but may do so a moment later. If
+// the write was clean on W of such copies, the Reissue effect has Verify set.
 type Write struct {
 	o       WriteOptions
 	targets []writeTarget
@@ -48,7 +54,8 @@ type sendState int
 const (
 	sent sendState = iota
 	clean
-	dirty // the replica held something that takes precedence over the write
+	unsure // clean, but the replica may have forgotten what it held
+	dirty  // the replica held something that takes precedence over the write
 	// known is a dirty reply of a replica that had already received the write from a reader's
 	// repair. The write may have been clean then, and may have been read.
 	known
@@ -76,7 +83,8 @@ type WriteReply struct {
 	Round   int
 	Outcome Outcome
 	Met     bool // the replica holds something that takes precedence over the write: see Meets
-	Known   bool // the replica had seen all of the write before
+	Known   bool // the replica had seen all of the write before, or a read of it returns the write
+	Unsure  bool // the replica may have forgotten writes that it has acknowledged
 	// Up says that the replica is reachable although the call failed, for example because its disk
 	// or a queue is full. Such an owner gets no fallback, because reads count the owner and would
 	// miss the fallback's copy.
@@ -149,6 +157,8 @@ func (q *Write) Reply(r WriteReply) []Effect {
 		t.state = r.Outcome.lost() // nobody stands in for it: reads count it
 	case r.Outcome != OK:
 		return q.sendToFallback(t, r.Outcome.lost())
+	case !q.o.Once && !r.Met && r.Unsure && t.Owner():
+		t.state = unsure
 	case q.o.Once || !r.Met:
 		t.state = clean
 	case r.Known:
@@ -162,8 +172,11 @@ func (q *Write) Reply(r WriteReply) []Effect {
 // tally is the number of targets in each state.
 type tally [nStates]int
 
-func (n tally) copies() int { return n[clean] + n[dirty] + n[known] }
+func (n tally) copies() int { return n[clean] + n[unsure] + n[dirty] + n[known] }
 func (n tally) open() int   { return n[sent] }
+
+// readable returns the number of targets from which a reader may have got the write, or may still get it.
+func (n tally) readable() int { return n[sent] + n[clean] + n[unsure] + n[known] + n[doubtful] }
 
 // least returns a figure of the ring where it is smaller.
 func (q *Write) least(figure func(tally) int) int {
@@ -188,21 +201,26 @@ func (q *Write) count(ring int) (n tally) {
 func (q *Write) next() []Effect {
 	n := q.count(0)
 	hope := n[clean] + n[sent] // clean replies that are there or still possible
-	enough, few := true, hope+n[known]+n[dirty] < q.o.W
+	enough, few := true, n.copies()+n[sent] < q.o.W
+	verify := n.readable() >= q.o.W
 	if q.o.Two {
 		second := q.count(1)
 		enough, few = second.copies() >= q.o.W, few || second.copies()+second[sent] < q.o.W
+		verify = verify || second.readable() >= q.o.W
 	}
+	unopposed := n[dirty]+n[known] == 0
 	switch {
 	case n[clean] >= q.o.W && enough:
 		return q.end(Met)
 	case few:
 		return q.end(NoQuorum) // too few copies
-	case hope >= q.o.W:
+	case unopposed && enough && n[sent] == 0:
+		return q.end(Met) // with unsure replies
+	case hope >= q.o.W, unopposed:
 		return nil
 	case hope+n[known]+n[doubtful] < q.o.W:
-		// The write was never clean on W copies, so no read has returned it.
-		return q.reissue()
+		// The write was never clean on W copies that count, so no read of these has returned it.
+		return q.reissue(verify)
 	case n[sent] > 0:
 		return nil
 	}
@@ -212,12 +230,12 @@ func (q *Write) next() []Effect {
 	return q.end(NoQuorum)
 }
 
-func (q *Write) reissue() []Effect {
+func (q *Write) reissue(verify bool) []Effect {
 	if q.round+1 >= maxRounds {
 		return q.end(NoQuorum)
 	}
 	q.round++
-	return q.sendAll([]Effect{{Kind: Reissue, Round: q.round}})
+	return q.sendAll([]Effect{{Kind: Reissue, Round: q.round, Verify: verify}})
 }
 
 // sendToFallback sends the write to another fallback in place of t, which is down.

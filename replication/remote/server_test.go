@@ -40,7 +40,8 @@ func (tw twin) write(w *coordinator.WriteRequest) (a coordinator.WriteAnswer, pu
 			tw[string(e.Key.Name)] = after
 		}
 		h := coordinator.HeldAnswer{Unseen: after.Unseen(nil, &e.Versioned)}
-		h.Known = len(h.Unseen) > 0 && held.Vector.Covers(e.Versioned.Vector)
+		shown := len(e.Versioned.Values) > 0 && after.Shows(e.Versioned.Values[0].Dot)
+		h.Known = len(h.Unseen) > 0 && (held.Vector.Covers(e.Versioned.Vector) || shown)
 		if len(h.Unseen) > 0 || a.Refused {
 			h.Vector = after.Vector
 		}

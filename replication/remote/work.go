@@ -283,7 +283,8 @@ func (w *work) decideWrite(r *replica.Records) {
 	for i := 0; i < len(w.write.Checks) && !w.refused; i++ {
 		w.refused = !w.held(r, len(sent)+i).Accepts(w.write.Checks[i].Vector)
 	}
-	w.out = append(w.out, statusOf(w.refused, w.write.Conditional && w.weak(r), !w.write.Conditional && w.s.status.Unsure()))
+	weak := w.weak(r)
+	w.out = append(w.out, statusOf(w.refused, w.write.Conditional && weak, !w.write.Conditional && (weak || w.s.status.Unsure())))
 	w.out = appendCount(w.out, len(sent))
 	for i := range sent {
 		after := w.held(r, i)
@@ -296,6 +297,9 @@ func (w *work) decideWrite(r *replica.Records) {
 			after = &w.merged
 		}
 		w.dots = after.Unseen(w.dots[:0], &sent[i].Versioned)
+		if values := sent[i].Versioned.Values; len(w.dots) > 0 && len(values) > 0 && after.Shows(values[0].Dot) {
+			known = true // it has only met a deletion, which hides it neither from readers nor from the log
+		}
 		w.out = appendHeld(w.out, w.dots, known, after.Vector, w.refused)
 	}
 	for i := range sent {

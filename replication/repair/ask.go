@@ -37,6 +37,7 @@ func (r *Repair) look() {
 			r.deliverAllTo(id)
 		}
 	}
+	r.noteForgotten()
 	r.lookQuiet(l)
 	r.update()
 	r.judge()

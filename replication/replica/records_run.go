@@ -186,6 +186,9 @@ func (r *Records) save(i int, old *engine.Entry, c *engine.Change) {
 	if x.action == engine.Put {
 		c.Meta, c.Head, c.Body = x.meta, r.bytes[x.from:x.to], x.body
 		x.after = s.stateOf(k, &x.meta)
+		if x.state == unreadable && hashOf(&x.meta) != hashOf(&old.Meta) {
+			s.status.forget()
+		}
 	}
 	was, is := old.Found && x.before.shown >= 0, x.action == engine.Put && x.after.shown >= 0
 	if x.differs = was != is || x.action == engine.Put && x.before != x.after; is && !was {

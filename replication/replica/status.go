@@ -20,6 +20,8 @@ type Status struct {
 	informed atomic.Int64 // until when
 	lost     atomic.Bool
 	unsure   atomic.Bool
+	// forgotten is the number of damaged records that other versions have replaced, and that repair has not noted yet.
+	forgotten atomic.Int64
 
 	decisions atomic.Int64 // number of entries in deciding
 	deciding  sync.Map     // hashes of keys
@@ -46,7 +48,9 @@ func (s *Status) Set(current, informed time.Duration, lost bool) {
 }
 
 // Current reports whether the copies of this node count for reads.
-func (s *Status) Current() bool { return s.before(&s.current) && !s.unsure.Load() }
+func (s *Status) Current() bool {
+	return s.forgotten.Load() == 0 && s.before(&s.current) && !s.unsure.Load()
+}
 
 // Unsure returns what SetUnsure has set.
 func (s *Status) Unsure() bool { return s.unsure.Load() }
@@ -60,7 +64,24 @@ func (s *Status) Informed() bool { return s.before(&s.informed) }
 
 // Lost reports whether this node lacks records that it, or a previous owner of its slots, has
 // acknowledged. If so, a missing record does not mean that there was none.
-func (s *Status) Lost() bool { return s.lost.Load() }
+func (s *Status) Lost() bool { return s.forgotten.Load() > 0 || s.lost.Load() }
+
+// forget notes that a damaged record is replaced by another version, which may be an older one. The node has lost data
+// from now on.
+func (s *Status) forget() {
+	if s.now != nil { // without repair it would stay so
+		s.forgotten.Add(1)
+	}
+}
+
+// TakeForgotten calls f if records were lost like that since the last call. f must say with Set that the node has lost data.
+// Calls must not overlap.
+func (s *Status) TakeForgotten(f func()) {
+	if n := s.forgotten.Load(); n > 0 {
+		f()
+		s.forgotten.Add(-n)
+	}
+}
 
 func (s *Status) before(end *atomic.Int64) bool {
 	switch t := time.Duration(end.Load()); t {
