@@ -177,7 +177,7 @@ func (x *started) Part(i int) *coordinator.Call {
 	p.txn.Begin(p)
 	p.request = coordinator.Call{
 		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: written, Anywhere: from.Anywhere,
-		Collections: c.row.has(typed), Separate: true,
+		Collections: c.row.has(typed), Exact: c.row.has(anyType), Separate: true,
 	}
 	if from.Overwrite && !x.call.failed { // an overwrite that only sends the record again does not decide
 		c.w.Raw(x.call.w.Bytes()[b.startOf(i):m.end])

@@ -162,6 +162,7 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 	*x = coordinator.Call{}
 	x.Txn, x.Step, x.Command, x.Quorum = c.txn, step, command, c.cl.quorum
 	x.Collections, x.Looks = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0
+	x.Exact = has&anyType != 0
 	x.Separate = c.row.has(joins) || c.txn.Len() == 1 && !x.Looks
 	x.Anywhere = c.srv.Settings().Forward || c.txn.Len() > 0 && c.txn.KeyAt(0).Space != 0
 	if c.txn.Writes() {

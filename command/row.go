@@ -1,7 +1,7 @@
 package command
 
 // flag is a property of a command.
-type flag uint32
+type flag uint64
 
 // The flags that COMMAND shows, followed by internal ones.
 const (
@@ -45,6 +45,8 @@ const (
 	ours
 	// typed: works on collections, so that it needs the log of its slot in a cluster.
 	typed
+	// anyType: reads keys of any type, so that it must not miss those in the log of their slot.
+	anyType
 	// watches: reads versions that a later command compares.
 	watches
 	// joins: the handler uses nothing but the value of its only key, and is quick, so it can run together

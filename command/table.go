@@ -49,6 +49,9 @@ func allRows() []row {
 // collectionGroups are the groups of commands on collections.
 var collectionGroups = []string{"hash", "list", "set", "sorted-set", "stream", "geo"}
 
+// stringGroups are the groups of commands on strings.
+var stringGroups = []string{"string", "bitmap", "hyperloglog"}
+
 // newTable builds the table. n is the number of rows, including subcommands. It panics if a row is
 // inconsistent, because that is a programming error.
 func newTable() (t *table, n int) {
@@ -69,6 +72,9 @@ func buildTable(rows []row, parent *row, n *int) *table {
 		if r.access != "" && r.keys == nil {
 			r.first, r.step = cmp.Or(r.first, 1), cmp.Or(r.step, 1)
 			r.last = cmp.Or(r.last, r.first)
+		}
+		if r.has(readonly) && r.onValues() && !slices.Contains(stringGroups, r.group) {
+			r.flags |= anyType
 		}
 		r.accesses = r.accessParts()
 		*n++
