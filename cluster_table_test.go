@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -57,6 +58,7 @@ type sampler struct {
 }
 
 const (
+	sampleKey     = "k"
 	sampleScript  = "return 1"
 	sampleLibrary = "#!lua name=l\nredis.register_function{function_name='f', callback=function() end, flags={'no-writes'}}"
 )
@@ -133,8 +135,8 @@ func (p panicLog) Handle(_ context.Context, r slog.Record) error {
 }
 
 // TestEveryRowInCluster runs each row of the command table in a script, in MULTI, in a script in MULTI, and by itself if it
-// can be forwarded. It does so through each of four nodes: the leader of the key, its followers, and a node that does not
-// own it. Each command must get exactly one reply, and none may panic.
+// can be forwarded. It does so through the leader of the key, its followers, and a node that does not own it.
+// Each command must get exactly one reply, and none may panic.
 func TestEveryRowInCluster(t *testing.T) {
 	log := panicLog{slog.DiscardHandler, new(atomic.Int64)}
 	nodes := startLogging(t, 4, slog.New(log), "--engine", "memory", "--forward", "yes")
@@ -146,13 +148,10 @@ func TestEveryRowInCluster(t *testing.T) {
 	for _, n := range nodes {
 		dialPlain(t, n).do("FUNCTION", "LOAD", sampleLibrary)
 	}
+	leader, stranger := rolesOf(t, nodes)
 	for _, r := range rows {
-		databases := []string{"0"}
-		if r.usesData() {
-			databases = append(databases, "1")
-		}
 		for _, n := range nodes {
-			for _, database := range databases {
+			for _, database := range databasesFor(r, n == leader || n == stranger) {
 				c := dialPlain(t, n)
 				c.do("SELECT", database)
 				runRow(t, c, r)
@@ -168,9 +167,40 @@ func TestEveryRowInCluster(t *testing.T) {
 	}
 }
 
+// rolesOf returns the node that leads sampleKey in database 0, and the one that does not own it.
+func rolesOf(t *testing.T, nodes []*node) (leader, stranger *node) {
+	var moved errorReply
+	for _, n := range nodes {
+		if reply, ok := dialPlain(t, n).do("RLDB.GET", sampleKey).(errorReply); ok {
+			moved, stranger = reply, n
+		}
+	}
+	for _, n := range nodes {
+		if strings.HasSuffix(string(moved), " "+n.addrs[0].String()) {
+			return n, stranger
+		}
+	}
+	t.Fatalf("no node names the leader: %q", moved)
+	return nil, nil
+}
+
+// databasesFor returns the databases in which a row runs through a node. The short form uses database 0 at the leader and
+// at the node that is no owner, and database 1 at the two others. Rows on whole databases always run in both.
+func databasesFor(r tableRow, leaderOrStranger bool) []string {
+	switch {
+	case os.Getenv("RLDB_SOAK") != "", r.usesData() && !r.keyed:
+		return []string{"0", "1"}
+	case leaderOrStranger:
+		return []string{"0"}
+	case r.keyed:
+		return []string{"1"}
+	}
+	return nil
+}
+
 // runRow runs a row in all forms.
 func runRow(t *testing.T, c *plainClient, r tableRow) {
-	const key = "k"
+	const key = sampleKey
 	words := sampler{key, c.RemoteAddr().String()}.command(r)
 	script := append([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "1", key}, words...)
 	multi, exec := []string{"MULTI"}, []string{"EXEC"}

@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -50,18 +52,26 @@ func (e countedEngine) Try(t *engine.Txn) bool {
 // countedCopies counts the commands that are started in a cluster.
 type countedCopies struct {
 	Copies
-	runs *atomic.Int64
+	runs    *atomic.Int64
+	instead atomic.Pointer[Copies] // starts the commands, unless it is nil
 }
 
-func (c countedCopies) Start(x *coordinator.Call) {
+func (c *countedCopies) Start(x *coordinator.Call) {
 	c.runs.Add(1)
+	if other := c.instead.Load(); other != nil {
+		(*other).Start(x)
+		return
+	}
 	c.Copies.Start(x)
 }
+
+func (c *countedCopies) use(other Copies) { c.instead.Store(&other) }
 
 // idleNode is a node that counts the runs of commands. It polls only when the test says so.
 type idleNode struct {
 	*blockingNode
 	runs    *atomic.Int64
+	copies  *countedCopies // nil on a node that stands alone
 	clients []*genericConn
 }
 
@@ -72,11 +82,12 @@ func startIdleNode(t *testing.T, clients int) *idleNode {
 	if !byCoordinator() {
 		eng = countedEngine{eng, n.runs}
 	}
-	node := newGenericNodeOn(t, eng, 2)
-	if byCoordinator() {
-		node.srv.coordinator = countedCopies{node.srv.coordinator, n.runs}
-		node.srv.waits.poll = nil
-	}
+	node := newGenericNodeOn(t, eng, 2, func(s *Server) {
+		if byCoordinator() {
+			n.copies = &countedCopies{Copies: s.coordinator, runs: n.runs}
+			s.coordinator, s.waits.poll = n.copies, nil
+		}
+	})
 	n.blockingNode = &blockingNode{node, t, dialGeneric(t, node.addr)}
 	for range clients {
 		n.clients = append(n.clients, dialGeneric(t, node.addr))
@@ -86,8 +97,16 @@ func startIdleNode(t *testing.T, clients int) *idleNode {
 
 // poll runs a poll, and waits for its end.
 func (n *idleNode) poll() {
+	w := &n.srv.waits
+	w.mu.Lock()
+	w.polling = true
+	w.mu.Unlock()
 	n.srv.poll()
-	n.srv.inFlight.Wait()
+	eventually(n.t, "the poll has ended", func() bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return !w.polling
+	})
 }
 
 // atMost fails if f runs too many commands.
@@ -101,8 +120,11 @@ func (n *idleNode) atMost(t *testing.T, most int, what string, f func()) {
 }
 
 // TestIdleWaiters lets 1000 clients wait with each blocking command, for one key and for one key each. They must cause
-// little work, and each push must serve the right client.
+// little work, and each push must serve the right client. The short form has many keys with one command of each type.
 func TestIdleWaiters(t *testing.T) {
+	if os.Getenv("RLDB_TEST_ENGINE") != "" {
+		t.Skip("it chooses its own engines")
+	}
 	t.Run("alone", testIdleWaiters)
 	t.Run("member", func(t *testing.T) {
 		useCoordinator(t)
@@ -121,7 +143,11 @@ func testIdleWaiters(t *testing.T) {
 			t.Errorf("%s blocks, and has no case in idleCases", r.name)
 			continue
 		}
-		for _, keys := range []int{1, idleClients} {
+		layouts := []int{1}
+		if os.Getenv("RLDB_SOAK") != "" || slices.Contains([]string{"blpop", "bzpopmin", "xreadgroup"}, r.name) {
+			layouts = append(layouts, idleClients)
+		}
+		for _, keys := range layouts {
 			t.Run(fmt.Sprintf("%s/%d keys", r.name, keys), func(t *testing.T) { n.play(t, r.name, x, keys) })
 		}
 	}
@@ -182,8 +208,8 @@ func TestOverlappingWakersEnd(t *testing.T) {
 		n.c.do("XGROUP", "CREATE", "s", strconv.Itoa(i), "$", "MKSTREAM")
 		n.block(c, fmt.Sprintf("XREADGROUP GROUP %d c BLOCK 0 STREAMS s >", i))
 	}
-	held := &heldCopies{Copies: n.srv.coordinator}
-	n.srv.coordinator = held
+	held := &heldCopies{Copies: n.copies.Copies}
+	n.copies.use(held)
 	for range passes {
 		n.srv.Wake(1, []byte("s"))
 	}
@@ -270,7 +296,7 @@ func TestPollsSkipOnlyWatchedKeys(t *testing.T) {
 		{"a new slot map", remoteLeader{remembers: time.Minute}, &Topology{changed: time.Now().Add(time.Hour)}, 5 * keys},
 		{"a leader that remembers", remoteLeader{remembers: time.Minute}, nil, keys},
 	} {
-		n.srv.coordinator = countedCopies{x.leader, n.runs}
+		n.copies.use(x.leader)
 		n.srv.topology.Store(x.view)
 		n.runs.Store(0)
 		for range 5 {

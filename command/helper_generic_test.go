@@ -48,12 +48,15 @@ func newGenericNode(t testing.TB, proto int) *genericNode {
 	return newGenericNodeOn(t, testEngine(), proto)
 }
 
-func newGenericNodeOn(t testing.TB, eng engine.Engine, proto int) *genericNode {
+func newGenericNodeOn(t testing.TB, eng engine.Engine, proto int, prepare ...func(*Server)) *genericNode {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
 	n := &genericNode{store: openTestStore(eng)}
 	options, end := coordinate(Options{Store: n.store, Settings: Settings{MaxBulk: 512 << 20, Small: Small{512, 64, 512, 128, 64, 3000}}, Log: log})
 	n.srv = New(options)
+	for _, f := range prepare {
+		f(n.srv)
+	}
 	front, err := resp.New(genericFront{n.srv, proto}, resp.Options{Loops: 2, Limits: resp.DefaultLimits(), Log: log})
 	if err != nil {
 		t.Fatal(err)
