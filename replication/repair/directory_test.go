@@ -148,6 +148,7 @@ func TestTheOnlyCopyIsKept(t *testing.T) {
 			setUp := func(c *cluster) {
 				keeping(c)
 				c.n, c.w = tt.copies, 1
+				c.setMembers("abc")
 			}
 			inCluster(t, "abc", setUp, func(c *cluster) {
 				c.waitCurrent()
