@@ -79,12 +79,16 @@ func (c *core) seek(now time.Time) {
 func (c *core) greeted(asked, now time.Time, addr string, g greeting, a ask, err error) {
 	f := &c.forming
 	f.busy[addr] = false
+	verified := err == nil && g.verify(c.o, a) == nil
 	if err == nil && g.node != c.snap.self {
 		err = g.judge(c.o, a)
 	}
 	if err != nil {
 		delete(f.answers, addr)
 		c.logOnce(addr, "a node of the join list is not there yet, or cannot be joined", err)
+		if verified {
+			c.greetedWithOtherSettings(asked, addr, g)
+		}
 		return
 	}
 	if g.cluster.IsZero() || g.cluster == c.snap.cluster {
@@ -108,6 +112,16 @@ func (c *core) greeted(asked, now time.Time, addr string, g greeting, a ask, err
 	if c.snap.cluster.IsZero() {
 		c.elect(now)
 	}
+	c.settle()
+}
+
+// greetedWithOtherSettings is the step for the answer of a node that has this node's cluster name and
+// secret, but cannot be joined. Its vote does not count, but the cluster that it knows of does.
+func (c *core) greetedWithOtherSettings(asked time.Time, addr string, g greeting) {
+	if !g.met.IsZero() {
+		c.forming.answers[addr] = answer{asked, greeting{met: g.met}}
+	}
+	c.meet(g.cluster)
 	c.settle()
 }
 

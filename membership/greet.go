@@ -67,9 +67,8 @@ func (a ask) prove(o Options) [32]byte {
 	return [32]byte(mac.Sum(nil))
 }
 
-// judge returns the reason why this node cannot be in one cluster with the node that replied, or
-// nil.
-func (g greeting) judge(o Options, a ask) error {
+// verify returns an error unless another node with this node's cluster name and secret has replied.
+func (g greeting) verify(o Options, a ask) error {
 	proof := g.prove(o.Secret, a)
 	switch {
 	case g.node == a.node:
@@ -78,6 +77,17 @@ func (g greeting) judge(o Options, a ask) error {
 		return fmt.Errorf("%w: %q, not %q", ErrOtherName, g.name, o.Name)
 	case !hmac.Equal(g.proof[:], proof[:]):
 		return ErrOtherSecret
+	}
+	return nil
+}
+
+// judge returns the reason why this node cannot be in one cluster with the node that replied, or
+// nil.
+func (g greeting) judge(o Options, a ask) error {
+	err := g.verify(o, a)
+	switch {
+	case err != nil:
+		return err
 	case g.N != o.N || g.R != o.R || g.W != o.W:
 		return fmt.Errorf("%w: %d, %d, %d, not %d, %d, %d", ErrOtherQuorum, g.N, g.R, g.W, o.N, o.R, o.W)
 	case g.Sloppy != o.Sloppy:
