@@ -166,7 +166,7 @@ func (l *Logged) Reclaim(slot uint16, write uint64, j *Journal, done func(engine
 			if !ok {
 				return false
 			}
-			c, _ := slotlog.DecodeClaim(e.Old[i].Value)
+			c := claimOf(&e.Old[i])
 			c.Moving = true
 			e.New[i] = claimChange(&c, now, 0)
 		}
