@@ -242,7 +242,7 @@ func (l *Log) loadStates(v *View, member string) error {
 		}
 	}
 	if len(foreign) > 0 && !v.Alone && l.o.SetAside != nil {
-		if err := l.o.SetAside(l.ctx, member); err != nil {
+		if err := l.setAside(foreign, member); err != nil {
 			return fmt.Errorf("the keys of the former cluster cannot be set aside: %w", err)
 		}
 	}
@@ -255,6 +255,21 @@ func (l *Log) loadStates(v *View, member string) error {
 		}
 	}
 	return nil
+}
+
+// setAside has the keys of a former cluster's slots set aside. It first takes unfinished copies back, because half a
+// copy is no state that a log ever had.
+func (l *Log) setAside(foreign []*slot, former string) error {
+	t := l.o.Tasks
+	for _, s := range foreign {
+		s.takeTurn(t)
+		err := s.endBackout(t, true)
+		s.endTurn()
+		if err != nil {
+			return err
+		}
+	}
+	return l.o.SetAside(l.ctx, former)
 }
 
 // BelongsTo reports whether the logs are loaded for a cluster and a member of it. Those of a former cluster are gone then.
