@@ -21,7 +21,7 @@ type archive struct {
 	log   *slog.Logger
 }
 
-func (a archive) Save(ctx context.Context, from engine.Reader, to io.Writer) (keys int64, _ error) {
+func (a archive) Save(ctx context.Context, from engine.Reader, to io.Writer) (keys, damaged int64, _ error) {
 	report := a.report("a key cannot be set aside as it is")
 	source := func(visit func(*rdb.Key) error) error {
 		count := func(k *rdb.Key) error {
@@ -31,7 +31,7 @@ func (a archive) Save(ctx context.Context, from engine.Reader, to io.Writer) (ke
 		return readKeys(from, a.store.Now(time.Now()), a.store.Ahead(), count, report.Finding)
 	}
 	err := transfer.Save(ctx, source, to, report)
-	return keys, err
+	return keys, report.Faults, err
 }
 
 func (a archive) Merge(ctx context.Context, path string, to *redis.Options) (left int64, _ error) {

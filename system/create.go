@@ -22,10 +22,26 @@ func CreateFile(name string, write func(io.Writer) error) error {
 	if err := errors.Join(write(f), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), name); err != nil {
+	if err := RenameFile(f.Name(), name); err != nil {
 		return err
 	}
-	return errors.Join(syncDir(dir), syncDir(filepath.Dir(dir)))
+	return syncDir(filepath.Dir(dir))
+}
+
+// RenameFile renames a file within its directory, and waits until that is on disk.
+func RenameFile(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	return syncDir(filepath.Dir(to))
+}
+
+// RemoveFile removes a file, and waits until that is on disk.
+func RemoveFile(name string) error {
+	if err := os.Remove(name); err != nil {
+		return err
+	}
+	return syncDir(filepath.Dir(name))
 }
 
 func syncDir(dir string) error {

@@ -112,24 +112,34 @@ func (l *loader) library(text []byte) error {
 	return err
 }
 
-// piecesAtOnce is the number of commands in a pipeline of inPieces.
+// opsOn returns commands that go to the node of a key.
+func opsOn(k *rdb.Key, commands ...[]any) (ops []*op) {
+	for _, args := range commands {
+		ops = append(ops, &op{database: k.Database, key: k.Name, args: args})
+	}
+	return ops
+}
+
+// piecesAtOnce is the number of commands in a pipeline of sendInOrder.
 const piecesAtOnce = 256
+
+// sendInOrder sends the commands on one key once. It stops after the first pipeline with an error, and returns that.
+func (s *Server) sendInOrder(ctx context.Context, ops []*op) error {
+	for some := range slices.Chunk(ops, piecesAtOnce) {
+		s.send(ctx, some, true)
+		for _, o := range some {
+			if o.err != nil {
+				return o.err
+			}
+		}
+	}
+	return nil
+}
 
 // inPieces builds a large collection with many commands. They must not be repeated, so after an error it starts again.
 func (l *loader) inPieces(k *rdb.Key) error {
-	var ops []*op
-	for _, args := range pieces(k) {
-		ops = append(ops, &op{database: k.Database, key: k.Name, args: args})
-	}
-	err := l.to.retry(l.ctx, func() error {
-		for some := range slices.Chunk(ops, piecesAtOnce) {
-			l.to.send(l.ctx, some, true)
-			if i := slices.IndexFunc(some, func(o *op) bool { return o.err != nil }); i >= 0 {
-				return some[i].err
-			}
-		}
-		return nil
-	})
+	ops := opsOn(k, pieces(k)...)
+	err := l.to.retry(l.ctx, func() error { return l.to.sendInOrder(l.ctx, ops) })
 	if err == nil || general(err) {
 		return err
 	}

@@ -2,15 +2,19 @@ package transfer
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
+	"slices"
+	"strconv"
 
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/ring"
 )
 
-// Merge stores the keys of a source that a server lacks. It replaces none, and reports those that the server has with
-// another value. So it may be repeated.
+// Merge stores the keys of a source that a server lacks, while clients may use it. Each key appears at once and whole.
+// Merge replaces and deletes none, and reports those that the server has with another value.
 func Merge(ctx context.Context, to *Server, r *Report, from Source) error {
-	m := &merger{loader: loader{ctx: ctx, to: to, report: r}, dumper: dumper{from: to}}
+	m := &merger{ctx: ctx, to: to, report: r, dumper: dumper{from: to}}
 	if err := from(m.collect); err != nil {
 		return err
 	}
@@ -19,7 +23,9 @@ func Merge(ctx context.Context, to *Server, r *Report, from Source) error {
 
 // merger is the state of Merge.
 type merger struct {
-	loader loader // builds large collections
+	ctx    context.Context
+	to     *Server
+	report *Report
 	dumper dumper
 	batch  []*rdb.Key
 	bytes  int
@@ -39,55 +45,138 @@ func (m *merger) collect(k *rdb.Key) error {
 
 // merge merges the batch.
 func (m *merger) merge() error {
-	keys, err := m.restore(m.batch)
+	keys, err := m.create(m.batch)
 	m.batch, m.bytes = nil, 0
 	if err != nil {
-		return err
+		return fmt.Errorf("cannot store keys: %w", err)
 	}
 	names := make([]listed, len(keys))
 	for i, k := range keys {
 		names[i] = listed{database: k.Database, name: string(k.Name)}
 	}
-	err = m.dumper.dump(m.loader.ctx, names, func(x *dumped) error {
+	return m.dumper.dump(m.ctx, names, func(x *dumped) error {
 		k := keys[0]
 		keys = keys[1:]
-		if !x.exists {
-			return m.loader.add(k)
-		}
-		if how := difference(k, x); how != "" {
-			m.loader.report.fault(k.Database, k.Name, "not taken: "+how)
+		if how := difference(k, x); how != "" { // if it is missing, a client has just deleted it
+			m.report.fault(k.Database, k.Name, "not taken: "+how)
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return m.loader.flush()
 }
 
-// restore creates keys with one command each. It returns those that exist, or are too large for that.
-func (m *merger) restore(keys []*rdb.Key) (rest []*rdb.Key, _ error) {
+// create creates keys, and returns those that exist already.
+func (m *merger) create(keys []*rdb.Key) (existing []*rdb.Key, _ error) {
 	var ops []*op
-	var sent []*rdb.Key
+	var sent, large []*rdb.Key
 	for _, k := range keys {
-		if k.Size() > wholeBytes {
-			rest = append(rest, k)
+		args := createCommand(k)
+		if args == nil {
+			large = append(large, k)
 			continue
 		}
-		args := []any{"RESTORE", k.Name, k.ExpireAt, rdb.Dump(&k.Value), "ABSTTL"}
-		ops = append(ops, &op{database: k.Database, key: k.Name, args: args})
+		ops = append(ops, opsOn(k, args)...)
 		sent = append(sent, k)
 	}
-	if err := m.loader.to.do(m.loader.ctx, ops); err != nil {
-		return nil, fmt.Errorf("cannot store keys: %w", err)
+	if err := m.to.do(m.ctx, ops); err != nil {
+		return nil, err
 	}
 	for i, o := range ops {
 		switch {
-		case hasCode(o.err, "BUSYKEY"):
-			rest = append(rest, sent[i])
+		case hasCode(o.err, "BUSYKEY"), o.err == nil && o.reply == nil:
+			existing = append(existing, sent[i])
 		case o.err != nil:
-			m.loader.report.fault(o.database, o.key, "not taken: "+o.err.Error())
+			m.report.fault(o.database, o.key, "not taken: "+o.err.Error())
 		}
 	}
-	return rest, nil
+	for _, k := range large {
+		var exists bool
+		err := m.to.retry(m.ctx, func() (err error) {
+			exists, err = m.createInPieces(k)
+			return err
+		})
+		switch {
+		case general(err):
+			return nil, err
+		case err != nil && !gone(k):
+			m.report.fault(k.Database, k.Name, "not taken: "+err.Error())
+		case exists:
+			existing = append(existing, k)
+		}
+	}
+	return existing, nil
+}
+
+// createCommand returns the command that creates a key unless it exists, or nil for a large collection.
+func createCommand(k *rdb.Key) []any {
+	switch {
+	case k.Size() <= wholeBytes:
+		return []any{"RESTORE", k.Name, k.ExpireAt, rdb.Dump(&k.Value), "ABSTTL"}
+	case k.Type != rdb.String:
+		return nil
+	case k.ExpireAt == 0:
+		return []any{"SET", k.Name, k.Items[0], "NX"}
+	}
+	return []any{"SET", k.Name, k.Items[0], "NX", "PXAT", k.ExpireAt}
+}
+
+// temporaryLife is the time to live of a collection while it is built, in seconds.
+const temporaryLife = 3600
+
+// keyError is an error that concerns only one key. It is a redis.Error, so it is not retried.
+type keyError string
+
+func (e keyError) Error() string { return string(e) }
+func (keyError) RedisError()     {}
+
+// createInPieces builds a collection under a temporary name, and renames it unless its key exists. Each call uses
+// another name, because the commands of a call that has failed may still take effect.
+func (m *merger) createInPieces(k *rdb.Key) (exists bool, _ error) {
+	check := opsOn(k, []any{"EXISTS", k.Name})
+	err := m.to.sendInOrder(m.ctx, check)
+	if err != nil || check[0].reply != int64(0) {
+		return err == nil, err
+	}
+	name := temporaryName(k.Name)
+	defer m.to.send(m.ctx, opsOn(k, []any{"DEL", name}), true) // if this fails, the key expires
+
+	commands := pieces(&rdb.Key{Name: name, Value: k.Value})[1:] // without the DEL
+	commands = slices.Insert(commands, 1, []any{"EXPIRE", name, temporaryLife})
+	// If the key has expired or was evicted meanwhile, later pieces have made a new one without a time to live.
+	build := opsOn(k, append(commands, []any{"EXPIRE", name, temporaryLife, "XX"})...)
+	err = m.to.sendInOrder(m.ctx, build)
+	if err != nil {
+		return false, err
+	}
+	if build[len(build)-1].reply != int64(1) {
+		return false, keyError("its temporary key has expired or was removed")
+	}
+	return m.rename(name, k)
+}
+
+// rename gives a temporary key the name and the expiry of k in one transaction, unless a key with that name exists.
+func (m *merger) rename(temporary []byte, k *rdb.Key) (exists bool, _ error) {
+	expiry := []any{"PERSIST", temporary}
+	if k.ExpireAt != 0 {
+		expiry = []any{"PEXPIREAT", temporary, k.ExpireAt}
+	}
+	ops := opsOn(k, []any{"MULTI"}, expiry, []any{"RENAMENX", temporary, k.Name}, []any{"DEL", temporary}, []any{"EXEC"})
+	err := m.to.sendInOrder(m.ctx, ops)
+	if err != nil {
+		return false, err
+	}
+	reply := item(ops[len(ops)-1].reply, 1)
+	renamed, ok := reply.(int64)
+	if !ok {
+		return false, keyError(fmt.Sprint("its temporary key cannot be renamed: ", reply))
+	}
+	return renamed == 0, nil
+}
+
+// temporaryName returns a new name in the slot of a key. Each slot has a hash tag of up to six digits.
+func temporaryName(key []byte) []byte {
+	slot, tag := ring.Slot(key), []byte("0")
+	for n := int64(1); ring.Slot(tag) != slot; n++ {
+		tag = strconv.AppendInt(tag[:0], n, 10)
+	}
+	return fmt.Appendf(nil, "{%s}rldb-merging-%s", tag, rand.Text())
 }
