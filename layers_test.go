@@ -91,7 +91,7 @@ var only = map[string]string{
 	"github.com/hashicorp/memberlist":  "membership",
 	"github.com/cockroachdb/pebble/v2": "engine/lsm",
 	module + "/engine/memory": `. command replication replication/coordinator replication/remote replication/repair
-		replication/replica replication/exact engine/bitcask`,
+		replication/replica replication/exact cluster engine/bitcask`,
 	module + "/conf":                       ".",
 	"github.com/prometheus/client_golang/": "",
 	"github.com/yuin/gopher-lua":           "lua",
