@@ -25,7 +25,9 @@ func TestDropOfHalfACopy(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			put := func(name string) []byte { return slotlog.AppendChange(nil, space, []byte(name), new([16]byte), nil, nil, nil) }
+			put := func(name string) []byte {
+				return slotlog.AppendChange(nil, space, []byte(name), new([16]byte), nil, nil, nil)
+			}
 			state := slotlog.State{Version: slotlog.Version{Term: 5, N: 1}, Promised: 5}
 			_, err := s.apply(tasks, put("old"), slotlog.State{}, state)
 			must(err)

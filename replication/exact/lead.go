@@ -149,6 +149,9 @@ func (j *Job) openJournal() {
 	j.s.buffer = changeBuffers.Get().(*[]byte)
 	j.journal.Changes = (*j.s.buffer)[:0]
 	j.journal.Stamp = j.s.lead.stamp
+	if len(j.s.lead.followers) > 0 { // a copy sends a value whole, and a frame has room for one write of each owner
+		j.journal.Largest = max(len(j.s.lead.owners.First), 2) * MaxWrite
+	}
 	j.journal.Tentative, j.journal.Undoable = j.s.tentative && j.Separate && j.moves == 0, j.s.undoable
 	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 }

@@ -13,6 +13,7 @@ import (
 type Journal struct {
 	Version slotlog.Version // that the slot has after the write
 	Most    int             // bytes of Changes; 0: nobody needs them
+	Largest int             // bytes to which a value may grow; 0: any number
 	Patient bool            // plain values that have arrived for logged keys may wait
 	Stamp   Stamp           // moving claims with this stamp count as settled, and the write settles them
 
@@ -265,14 +266,18 @@ func (j *Journal) record(e *engine.Txn) bool {
 		if !changes(e, i) {
 			continue
 		}
-		switch k, c := &e.Keys[i], &e.New[i]; {
+		k, c := &e.Keys[i], &e.New[i]
+		switch {
 		case j.Most == 0:
 		case c.Action == engine.Delete:
 			j.Changes = slotlog.AppendRemoval(j.Changes, k.Space, k.Name)
 		default:
 			j.Changes = slotlog.AppendChange(j.Changes, k.Space, k.Name, (*[16]byte)(&c.Meta), e.Old[i].Value, c.Head, c.Body)
 		}
-		if some, j.TooLarge = true, len(j.Changes) > j.Most; j.TooLarge {
+		some = true
+		size := len(c.Head) + len(c.Body)
+		j.TooLarge = len(j.Changes) > j.Most || j.Largest > 0 && size > j.Largest && size > len(e.Old[i].Value)
+		if j.TooLarge {
 			j.Changes = nil
 			clear(e.New)
 			return false
