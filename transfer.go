@@ -168,15 +168,28 @@ func (m *mover) parse(name string, args []string) error {
 }
 
 var (
-	// remotePlace matches a URL, also with one slash, and HOST:/PATH. A name with a time of day in it does not match.
+	// remotePlace matches a URL, also with one slash, and HOST:/PATH.
 	remotePlace = regexp.MustCompile(`^[^/]+:/`)
-	redisURL    = regexp.MustCompile(`^(?i:rediss?|unix)://`)
+	// hostPrefix matches a colon before the first slash, as in HOST:PORT, HOST:PATH and s3:BUCKET.
+	hostPrefix = regexp.MustCompile(`^[^/]*:`)
+	// timeOfDay matches a name whose first colon belongs to a time of day.
+	timeOfDay = regexp.MustCompile(`^([^:]*[\d_ -])?\d:[0-5]\d(\D|$)`)
+	redisURL  = regexp.MustCompile(`^(?i:rediss?|unix)://`)
 )
+
+// looksRemote reports whether an argument seems to name another machine.
+func looksRemote(place string) bool {
+	if remotePlace.MatchString(place) {
+		return true
+	}
+	_, err := os.Lstat(place)
+	return errors.Is(err, os.ErrNotExist) && hostPrefix.MatchString(place) && !timeOfDay.MatchString(place)
+}
 
 // checkPlace refuses an argument that names remote storage, because it would be taken for a local path. The error does not
 // quote it, because it may have a password.
 func checkPlace(name, place string) error {
-	if !remotePlace.MatchString(place) || name == "import" && redisURL.MatchString(place) {
+	if !looksRemote(place) || name == "import" && redisURL.MatchString(place) {
 		return nil
 	}
 	advice := map[string]string{
@@ -184,7 +197,7 @@ func checkPlace(name, place string) error {
 		"backup":  "it writes only to a local directory. Upload that afterwards, or pipe rldb backup - into the upload. The node is named with --from",
 		"restore": "it reads only local files. Download them, or pipe a file into rldb restore -. The node is named with --to",
 	}
-	return fmt.Errorf("the argument looks like a URL, but %s. For a local path of that name, begin with ./", advice[name])
+	return fmt.Errorf("the argument looks like a URL or an address, but %s. For a local path of that name, begin with ./", advice[name])
 }
 
 // options returns those for a URL. variable names the password in the environment.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/clock"
+	"github.com/rldb/rldb/cluster"
 	"github.com/rldb/rldb/command"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/bitcask"
@@ -44,6 +45,7 @@ func (m *mover) backUpStopped() error {
 		if n.has(engine.LossFile) {
 			n.fault("an fsync of the node has failed, so %s may lack acknowledged writes", n.dir)
 		}
+		n.reportSetAside()
 		if m.place == "-" {
 			return transfer.Save(m.ctx, keys, m.stdout, m.report)
 		}
@@ -78,6 +80,20 @@ func (n stoppedNode) has(name string) bool {
 // fault reports a finding in one line.
 func (n stoppedNode) fault(format string, args ...any) {
 	n.report.Finding(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; "))
+}
+
+// reportSetAside names the files with keys that the node has set aside, because the back-up does not have them.
+func (n stoppedNode) reportSetAside() {
+	unmerged, oldCopies, err := cluster.SetAsideFiles(n.dir)
+	if err != nil {
+		n.fault("the back-up may lack keys that were set aside: %v", err)
+	}
+	for _, path := range unmerged {
+		n.fault("the back-up lacks keys that were set aside and not merged. Keep their file; after a restore, this loads it: rldb import --merge %s", path)
+	}
+	for _, path := range oldCopies {
+		fmt.Fprintf(n.report.Progress, "%s has an old copy of the node's keys, and is not in the back-up\n", path)
+	}
 }
 
 // open locks and verifies the directory, and calls f with its libraries and keys.

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -38,5 +41,56 @@ func TestRemotePlacesAreRefused(t *testing.T) {
 	}
 	if made, _ := os.ReadDir("."); len(made) > 0 {
 		t.Errorf("%s was created", made[0].Name())
+	}
+}
+
+// TestRemotePlacesWithoutSlash covers the forms of rclone, scp and redis-cli.
+func TestRemotePlacesWithoutSlash(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir("old:1", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for place, remote := range map[string]bool{
+		"s3:bucket/x": true, "user@host:backups": true, "db1:6379": true, "db12:6379": true, "10.0.0.10:6379": true,
+		"[::1]:6379": true, "host:": true, "nas:db-10:00:00": true, "nas10:2026-12-26": true,
+		"old:1": false, "./db1:6379": false, "a/b:c": false, "backup-2026-12-26T10:00:00": false, "db-9:30": false,
+		"db@2026-12-26T10:00:00+01:00/x": false, "10:00.rdb": false,
+	} {
+		if err := checkPlace("backup", place); (err != nil) != remote {
+			t.Errorf("%s: %v", place, err)
+		}
+	}
+}
+
+func TestBackupNamesFilesThatWereSetAside(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	cfg, err := conf.Load(conf.Sources{Args: []string{"--port", "0", "--engine", "bitcask", "--dir", dir}, ReadFile: os.ReadFile,
+		Dir: dir, Memory: func() int64 { return 4 << 30 }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := start(cfg, slog.New(slog.DiscardHandler), new(slog.LevelVar), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.close(); err != nil {
+		t.Fatal(err)
+	}
+	aside := filepath.Join(dir, "set-aside")
+	for name, want := range map[string]int{"old-copy-1.rdb": 0, "merging-1.rdb": 1, "not-merged-1.rdb": 1} {
+		path := filepath.Join(aside, name)
+		if err := errors.Join(os.RemoveAll(aside), os.Mkdir(aside, 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		var findings, notes strings.Builder
+		code := move(conf.Sources{Args: []string{"backup", t.TempDir(), "--dir", dir}}, &findings, &notes)
+		named := strings.Contains(findings.String(), "rldb import --merge "+path)
+		if want == 0 {
+			named = strings.Contains(notes.String(), path)
+		}
+		if code != want || !named {
+			t.Errorf("with %s it ends with %d: %s%s", name, code, &findings, &notes)
+		}
 	}
 }
