@@ -26,8 +26,8 @@ type follower struct {
 	*mirror
 	options *redis.Options
 	link    *link
-	applied atomic.Int64     // the offset up to which rldb has the stream
-	evicted map[string]int64 // by the nodes of rldb before the import
+	applied atomic.Int64       // the offset up to which rldb has the stream
+	evicted map[string]evicted // by the nodes of rldb before the import
 
 	// The goroutine that reads the link sends its commands to arrived. Then it sets broken, and closes arrived.
 	arrived chan command
@@ -254,6 +254,10 @@ func (f *follower) finish() error {
 		f.report.Finding("Redis is a replica that has lost its primary. rldb has all writes of the replica, but the primary may have had more")
 	}
 	f.reportEvictions(f.evicted)
+	if end.replica && !end.detached { // master_last_io_seconds_ago cannot tell a primary that hangs from a quiet one
+		f.report.say("Redis is a replica, so only the writes of the replica are known. Its primary may have more, for example if it hangs: " +
+			"check that INFO replication shows the same master_repl_offset at both")
+	}
 	if f.report.Faults > 0 {
 		f.report.say("the import has ended with findings: %d writes, %d keys copied again", f.writes, f.recopied)
 		return nil
