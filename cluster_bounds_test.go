@@ -56,6 +56,26 @@ func TestClusterRefusesBeforeAllocating(t *testing.T) {
 	}
 }
 
+// TestLargeTemporaryValueInCluster builds a value that no cluster can store, and deletes it before the end.
+func TestLargeTemporaryValueInCluster(t *testing.T) {
+	n := startLogging(t, 2, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes")[0]
+	grow := []string{"SETRANGE", "k", "17000000", "x"}
+	const script = "local n = redis.call('SETRANGE', KEYS[1], 17000000, 'x') redis.call('DEL', KEYS[1]) return n"
+	for _, x := range []struct {
+		commands [][]string
+		want     string
+	}{
+		{[][]string{{"EVAL", script, "1", "k"}}, "17000001"},
+		{[][]string{{"MULTI"}, grow, {"DEL", "k"}, {"EXEC"}}, "17000001"},
+		{[][]string{{"MULTI"}, grow, {"EXEC"}}, "too large for a cluster"},
+		{[][]string{{"MULTI"}, {"SETRANGE", "k", "135000000", "x"}, {"DEL", "k"}, {"EXEC"}}, "too large for a cluster"},
+	} {
+		if got, _ := lastReply(t, n, x.commands); !strings.Contains(got, x.want) {
+			t.Errorf("%q returns %.80s", x.commands, got)
+		}
+	}
+}
+
 // lastReply runs commands on a new connection in database 1. It returns the last reply, or why there is none, and the
 // number of bytes that the process has allocated meanwhile.
 func lastReply(t *testing.T, n *node, commands [][]string) (reply string, allocated uint64) {

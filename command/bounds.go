@@ -37,14 +37,18 @@ var (
 type refusal struct{ err *coordinator.Error }
 
 // willGrow must be called before a handler allocates a value of size bytes for the i-th key. It does not return if the
-// change cannot be sent to the other owners.
+// change cannot be sent to the other owners. A script or an EXEC may still delete the value, so maxGrowth applies there.
 func (c *call) willGrow(i, size int) {
 	if size < leastGrowth || !c.hasOtherOwners() {
 		return
 	}
 	old, _ := c.txn.Get(c.keys[i])
 	growth := size - len(old)
-	if growth > coordinator.MaxBytes || growth >= leastGrowth && c.txn.Scratched() > maxGrowth && c.txn.Growth() > maxGrowth {
+	tooLarge := growth > coordinator.MaxBytes
+	if c.inExec { // Scratched is an upper bound of Growth, and is quicker
+		tooLarge = growth >= leastGrowth && c.txn.Scratched()+int64(growth) > maxGrowth && c.txn.Growth()+growth > maxGrowth
+	}
+	if tooLarge {
 		panic(refusal{errValueTooLarge})
 	}
 }
