@@ -78,6 +78,7 @@ func (s *Server) Wait() {
 	s.evictor.close()
 	s.starting.end()
 	s.seeking.end()
+	s.waits.stopPolling()
 	s.background.wg.Wait()
 	s.inFlight.Wait()
 }

@@ -16,16 +16,18 @@ import (
 // waits holds the blocked clients: those that wait for copies (WAIT), and those that wait until a
 // collection has elements.
 type waits struct {
-	awaited atomic.Int32 // number of queues
-	wakers  sync.Pool    // of *waker
-	stats   *stats       // counts the errors that end waits
-	poll    func()       // see Server.poll; nil on a standalone node
+	awaited atomic.Int32   // number of queues
+	wakers  sync.Pool      // of *waker
+	stats   *stats         // counts the errors that end waits
+	polls   sync.WaitGroup // counts pollTimer until it is stopped or its function has returned
 
-	mu      sync.Mutex // guards the fields below
-	of      map[int64]*waiting
-	queues  map[place]*queue
-	polling bool // a poll is due or running
-	blocked int  // the number of clients in of whose later is set
+	mu        sync.Mutex // guards the fields below
+	of        map[int64]*waiting
+	queues    map[place]*queue
+	poll      func()      // see Server.poll; nil on a standalone node, and after stopPolling
+	pollTimer *time.Timer // of the latest poll
+	polling   bool        // a poll is due or running
+	blocked   int         // the number of clients in of whose later is set
 }
 
 // waiting is a blocked client. The lock of waits guards its fields.
@@ -39,6 +41,8 @@ type waiting struct {
 	// These end the wait. nil: there is no timeout, or nothing to cancel.
 	timer  *time.Timer
 	cancel func()
+
+	deadline time.Time // when timer ends the wait
 }
 
 // repeated is the command of a client that waits for elements.
@@ -171,6 +175,7 @@ func (w *waits) block(x *waiting, later *resp.Later, timeout time.Duration) (mis
 		w.blocked++
 	}
 	if timeout > 0 {
+		x.deadline = time.Now().Add(timeout)
 		x.timer = time.AfterFunc(timeout, func() { w.end(x, false) })
 	}
 	return x.again.rest()

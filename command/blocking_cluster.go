@@ -78,15 +78,15 @@ func (s *Server) poll() {
 		most = min(most, int(time.Since(v.changed)/pollEvery/2))
 	}
 	k := s.newWaker(func() { s.waits.pollLater(true) })
-	for _, at := range s.waits.due(most) {
+	for _, at := range s.waits.due(most, time.Now()) {
 		k.todo = append(k.todo, visit{at: at, why: pollDue})
 	}
 	k.run()
 }
 
-// due returns the places that a poll must visit. It may skip each one most times in a row. It also forgets the nodes
-// that have not asked for long.
-func (w *waits) due(most int) (places []place) {
+// due returns the places that a poll must visit. It may skip each one most times in a row, unless a client there would
+// time out before the next visit. It also forgets the nodes that have not asked for long.
+func (w *waits) due(most int, now time.Time) (places []place) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	runs := 0
@@ -100,9 +100,10 @@ func (w *waits) due(most int) (places []place) {
 	}
 	most = min(most, runs/pollRuns)
 	for _, q := range w.queues {
+		nextVisit := now.Add(time.Duration(most-q.skipped+1) * pollEvery) // one more, because polls take time
 		switch {
 		case q.Len() == 0:
-		case q.idle > 0 && q.skipped < most:
+		case q.idle > 0 && q.skipped < most && !q.timesOutBefore(nextVisit):
 			q.skipped++
 		default:
 			q.idle, q.skipped = 0, 0
@@ -110,6 +111,17 @@ func (w *waits) due(most int) (places []place) {
 		}
 	}
 	return places
+}
+
+// timesOutBefore reports whether the wait of some client ends before t. The caller must hold the lock of waits.
+func (q *queue) timesOutBefore(t time.Time) bool {
+	for e := q.Front(); e != nil; e = e.Next() {
+		x := e.Value.(waiter)
+		if x.timer != nil && x.deadline.Before(t) {
+			return true
+		}
+	}
+	return false
 }
 
 // pollLater starts the timer of the next poll, if anybody waits. ended says that a poll has just ended.
@@ -122,10 +134,28 @@ func (w *waits) pollLater(ended bool) {
 
 // startPolling is pollLater for callers that hold mu.
 func (w *waits) startPolling() {
-	if w.poll != nil && !w.polling && len(w.queues) > 0 {
-		w.polling = true
-		time.AfterFunc(pollEvery, w.poll)
+	poll := w.poll
+	if poll == nil || w.polling || len(w.queues) == 0 {
+		return
 	}
+	w.polling = true
+	w.polls.Add(1)
+	w.pollTimer = time.AfterFunc(pollEvery, func() {
+		defer w.polls.Done()
+		poll()
+	})
+}
+
+// stopPolling ends the polls for good. Server.inFlight counts the commands that the last one may still run.
+func (w *waits) stopPolling() {
+	w.mu.Lock()
+	w.poll = nil
+	stopped := w.pollTimer != nil && w.pollTimer.Stop()
+	w.mu.Unlock()
+	if stopped {
+		w.polls.Done()
+	}
+	w.polls.Wait()
 }
 
 // startInCluster starts the command of the waker's client.
