@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -120,7 +119,8 @@ func (n *idleNode) atMost(t *testing.T, most int, what string, f func()) {
 }
 
 // TestIdleWaiters lets 1000 clients wait with each blocking command, for one key and for one key each. They must cause
-// little work, and each push must serve the right client. The short form has many keys with one command of each type.
+// little work, and each push must serve the right client. The short form has each command with one key at a member,
+// and BLPOP in all cases.
 func TestIdleWaiters(t *testing.T) {
 	if os.Getenv("RLDB_TEST_ENGINE") != "" {
 		t.Skip("it chooses its own engines")
@@ -143,9 +143,12 @@ func testIdleWaiters(t *testing.T) {
 			t.Errorf("%s blocks, and has no case in idleCases", r.name)
 			continue
 		}
-		layouts := []int{1}
-		if os.Getenv("RLDB_SOAK") != "" || slices.Contains([]string{"blpop", "bzpopmin", "xreadgroup"}, r.name) {
-			layouts = append(layouts, idleClients)
+		var layouts []int
+		switch {
+		case os.Getenv("RLDB_SOAK") != "", r.name == "blpop":
+			layouts = []int{1, idleClients}
+		case byCoordinator():
+			layouts = []int{1}
 		}
 		for _, keys := range layouts {
 			t.Run(fmt.Sprintf("%s/%d keys", r.name, keys), func(t *testing.T) { n.play(t, r.name, x, keys) })

@@ -13,6 +13,14 @@ import (
 	"time"
 )
 
+// oneOrAll returns one case, and all cases in the long form.
+func oneOrAll(one string, all []string) []string {
+	if soak() {
+		return all
+	}
+	return []string{one}
+}
+
 // fingerprint returns the names, times and contents of a directory and its files.
 func fingerprint(t *testing.T, dir string) (text string) {
 	t.Helper()
@@ -44,7 +52,7 @@ func restoreStopped(t *testing.T, dir string, wantCode int) (*process, string) {
 func TestBackupOfAStoppedNode(t *testing.T) {
 	skipIfRedis(t)
 	t.Parallel()
-	forEachEngine(t, durableEngines, func(t *testing.T, engine string) {
+	forEachEngine(t, oneOrAll("lsm", durableEngines), func(t *testing.T, engine string) {
 		dir, backup := t.TempDir(), filepath.Join(t.TempDir(), "backup")
 		node := startNode(t, nodeOptions{noRace: true, engine: engine, dir: dir})
 		c := mustDial(t, node.addr)
@@ -77,7 +85,7 @@ func TestBackupOfAStoppedNode(t *testing.T) {
 
 func TestBackupOfAStoppedMember(t *testing.T) {
 	t.Parallel()
-	forEachEngine(t, durableEngines, func(t *testing.T, engine string) {
+	forEachEngine(t, oneOrAll("bitcask", durableEngines), func(t *testing.T, engine string) {
 		c := startCluster(t, 1, clusterOptions{engine: engine, copies: 1, longTimeout: true, flags: forwarding})
 		n := c.nodes[0]
 		sendAll(t, mustDial(t, n.addr()), append(sampleData(120), "INCR s2", "INCR s3", "SET s3 again", "INCR s4", "DEL s4", "DEL s5",
@@ -95,7 +103,7 @@ func TestBackupOfAStoppedMember(t *testing.T) {
 func TestBackupOfADamagedDirectory(t *testing.T) {
 	skipIfRedis(t)
 	t.Parallel()
-	forEachEngine(t, durableEngines, func(t *testing.T, engine string) {
+	forEachEngine(t, oneOrAll("bitcask", durableEngines), func(t *testing.T, engine string) {
 		const keys = 400
 		o := nodeOptions{noRace: true, engine: engine, dir: t.TempDir()}
 		node := startNode(t, o)
@@ -126,7 +134,7 @@ func TestBackupOfADamagedDirectory(t *testing.T) {
 func TestBackupOfOldDirectories(t *testing.T) {
 	skipIfRedis(t)
 	t.Parallel()
-	for _, name := range []string{"bitcask-killed", "lsm-killed", "cluster"} {
+	for _, name := range oneOrAll("cluster", []string{"bitcask-killed", "lsm-killed", "cluster"}) {
 		dir := t.TempDir()
 		runCommand(t, "tar", "-xzf", filepath.Join("testdata", "9081ae3", name+".tar.gz"), "-C", dir)
 		restored, _ := restoreStopped(t, dir, 0)
