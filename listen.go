@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -71,7 +72,11 @@ func (n *node) healthy() error {
 	if cfg := n.live.Config(); !cfg.ServesPlain() && len(cfg.Bind) > 0 {
 		tc = n.certs.DialSelf()
 	}
-	return answers(n.addrs[0], tc)
+	err := answers(n.addrs[0], tc)
+	if err != nil {
+		return fmt.Errorf("the node in this container does not answer: %w", err)
+	}
+	return nil
 }
 
 // openCerts loads the node's certificates, if it has any. From then on changed files, and CONFIG

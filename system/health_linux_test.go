@@ -32,7 +32,7 @@ func TestHealth(t *testing.T) {
 		}
 	}
 	sick.Store(true)
-	if found, err := AskHealth(container); !found || err == nil || !strings.Contains(err.Error(), "does not answer: no") {
+	if found, err := AskHealth(container); !found || err == nil || err.Error() != "no" {
 		t.Errorf("a node that does not answer: %v, %v", found, err)
 	}
 	if found, err := AskHealth("test:[1]"); found || err != nil {

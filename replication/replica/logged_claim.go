@@ -109,7 +109,7 @@ func (l *Logged) trusts(claim engine.Meta, now int64) bool {
 }
 
 func claimChange(c *slotlog.Claim, now int64, s Stamp) engine.Change {
-	number := uint64(c.Deleted)<<8 | settledClaim
+	number := uint64(c.Deleted) << 8 // the kind is settledClaim
 	switch {
 	case c.Moving && c.Deleted != 0:
 		number |= movingClaim
