@@ -36,15 +36,18 @@ func (w *Versioned) Shows(d Dot) bool { return len(w.Values) > 0 && w.Values[0].
 // of a replica to a write of sent, after which the replica holds w. If none of these dots is
 // greater than those of sent's values, but that of a deletion is, the deletion comes first. The
 // reason is that the deletion may have reached only a few replicas. It has removed a value here
-// that takes precedence over the write, but that value still exists on others.
+// that takes precedence over the write, but that value still exists on others. If sent is a
+// tombstone or a cover, neither deletions nor covers count.
 func (w *Versioned) Unseen(dst []Dot, sent *Versioned) []Dot {
 	from := len(dst)
+	deletes := len(sent.Values) == 0 || sent.Values[0].IsCover()
 	for i := range w.Values {
-		if d := w.Values[i].Dot; !sent.Vector.Has(d) {
-			dst = append(dst, d)
+		v := &w.Values[i]
+		if !sent.Vector.Has(v.Dot) && !(deletes && v.IsCover()) {
+			dst = append(dst, v.Dot)
 		}
 	}
-	if len(sent.Values) == 0 {
+	if deletes {
 		return dst
 	}
 	top := sent.Values[0].Dot

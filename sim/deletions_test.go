@@ -112,3 +112,49 @@ func TestSetBelowAFlush(t *testing.T) {
 		s.wantEverywhere(key, "nil")
 	})
 }
+
+// TestFlushUncoversNoSet has FLUSHALL remove the value below which a SET has arrived, before that SET is reissued. The
+// log must not take the SET then, because it would take it again.
+func TestFlushUncoversNoSet(t *testing.T) {
+	onStage(t, layout{nodes: 5, n: 5}, func(s stage) {
+		const key = "key"
+		owners := s.ownersOf(key)
+		leader, flusher, late := owners[0], owners[1], owners[4]
+		for _, way := range [][2]*node{{late, flusher}, {flusher, late}} {
+			s.net.cut[way[0].number][way[1].number] = true
+			way[0].process.links[way[1].number].drop()
+		}
+		s.wait(300 * time.Millisecond)
+		sent := map[int]int{} // only the first round of the SET arrives
+		s.net.holds = func(m *message) bool {
+			if m.from == late.number && m.data[0] == remote.KindWrite {
+				sent[m.to]++
+				return sent[m.to] > 1
+			}
+			records := m.data[0] == remote.KindWrite || m.data[0] == remote.KindHash || m.data[0] == remote.KindFetch
+			return m.to == late.number && (records || exact.Handles(m.data))
+		}
+		s.must(op(set, key, "old"), leader)
+		late.process.time.last.Offset -= 200 * time.Millisecond // until its next step
+		s.await(op(set, key, "new"), late.process, 20*time.Millisecond)
+		if late.process.replication.Status().Commands.Reissues == 0 {
+			t.Error("the SET was not reissued")
+		}
+		var slots replica.SlotSet
+		slots.Add(keyOf(key).Slot)
+		flusher.process.tasks.Go(func() { _, _ = flusher.process.replication.Coordinator().Clear(&slots) })
+		for end := s.w.now + time.Second; s.w.now < end && len(decode(flusher.copyOf(key)).Vector) == 1; {
+			s.wait(100 * time.Microsecond)
+		}
+		s.wait(200 * time.Microsecond)
+		flusher.process.end() // the deletion is on its way, and gets no second round that would remove the SET
+		s.wait(200 * time.Millisecond)
+		deleted := s.do(op(del, key), leader)
+		flusher.start()
+		s.reunite()
+		last := s.do(op(get, key), leader)
+		if deleted != "nil" || last != "new" && last != "nil" {
+			t.Errorf("DEL has found %s, and then the key is %s", deleted, last)
+		}
+	})
+}

@@ -125,10 +125,17 @@ func (x *clearing) startPage(keys []engine.Key, readFirst bool) {
 }
 
 // decide deletes all keys that have a value, or may have one.
+//
+// A SET that has arrived below such a value is about to be reissued. A tombstone would uncover it, and the log could take
+// it twice. So with the logs the keys get covers.
 func (x *clearing) decide(old []found) (changes []change, _ error) {
+	var cover func(*record.Versioned, record.Dot) record.Versioned
+	if x.c.o.Log != nil && x.c.o.Log.TakesStrings() {
+		cover = (*record.Versioned).Cover
+	}
 	for i := range old {
 		if old[i].damaged || old[i].record.Winner(x.c.milli()) != nil {
-			changes = append(changes, change{key: i, deletes: true})
+			changes = append(changes, change{key: i, deletes: true, merge: cover})
 		}
 	}
 	return changes, nil

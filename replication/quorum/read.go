@@ -322,5 +322,7 @@ func (q *Read) holders(ring int) (holders, hope int) {
 	return holders, hope
 }
 
-// expired reports whether all values of the record have expired.
-func (q *Read) expired() bool { return len(q.merged.Values) > 0 && q.merged.Reapable(q.o.Now) }
+// expired reports whether all values of the record have expired. A cover is a deletion, which is repaired.
+func (q *Read) expired() bool {
+	return len(q.merged.Values) > 0 && !q.merged.Values[0].IsCover() && q.merged.Reapable(q.o.Now)
+}

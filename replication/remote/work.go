@@ -297,7 +297,8 @@ func (w *work) decideWrite(r *replica.Records) {
 			after = &w.merged
 		}
 		w.dots = after.Unseen(w.dots[:0], &sent[i].Versioned)
-		if values := sent[i].Versioned.Values; len(w.dots) > 0 && len(values) > 0 && after.Shows(values[0].Dot) {
+		values := sent[i].Versioned.Values
+		if len(w.dots) > 0 && len(values) > 0 && !values[0].IsCover() && after.Shows(values[0].Dot) {
 			known = true // it has only met a deletion, which hides it neither from readers nor from the log
 		}
 		w.out = appendHeld(w.out, w.dots, known, after.Vector, w.refused)

@@ -45,7 +45,10 @@ func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.
 		return to
 	}
 	siblings := to.Rest.Values[1:]
-	to.Value, to.Rest = &v, to.Rest.Delete(record.Dot{Actor: Mover, HLC: next(to.Rest.Vector.Max())})
+	to.Rest = to.Rest.Delete(record.Dot{Actor: Mover, HLC: next(to.Rest.Vector.Max())})
+	if !v.IsCover() {
+		to.Value = &v
+	}
 	if !v.Expired(now) { // otherwise they are hidden for good
 		to.Rest.Values = siblings
 	}
