@@ -139,6 +139,8 @@ func (n *Node) newLogs() *exact.Log {
 			return n.coordinator.ReadPlain(t, keys, strict)
 		},
 		LiveTimeout: o.LiveTimeout, RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
+		// With more than three copies, the record of a conditional command that has failed can hide one that has succeeded.
+		Needed:   o.N > 3 && 2*o.W > o.N,
 		SetAside: o.Logs.SetAside, Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})
 }

@@ -108,3 +108,23 @@ func TestANodeThatJoinsLacksWhatItThenOwns(t *testing.T) {
 		})
 	}
 }
+
+// TestManyCopiesNeedTheLogs checks which upgraded clusters let INCR use the logs before their first collection. With more
+// than three copies the protocol of 0.1.0 can lose an answered INCR.
+func TestManyCopiesNeedTheLogs(t *testing.T) {
+	for _, tt := range []struct {
+		n, w int
+		want bool
+	}{{3, 2, false}, {4, 3, true}, {5, 3, true}, {5, 2, false}} {
+		log := slog.New(slog.DiscardHandler)
+		clock := record.NewClock(func() int64 { return time.Now().UnixMilli() })
+		store := replica.Open(replica.Options{Engine: memory.New(), Clock: clock, Actor: 1, Replicated: true, Log: log})
+		node := New(Options{Store: store, Transport: nobody{}, N: tt.n, R: tt.w, W: tt.w, Logs: &Logs{Upgraded: true}, Log: log})
+		node.SetView(viewOf(1, 1, 1, 1))
+		if node.logs.TakesStrings() != tt.want {
+			t.Errorf("N=%d, W=%d: strings use the logs: %v, want %v", tt.n, tt.w, !tt.want, tt.want)
+		}
+		node.Close()
+		store.Close()
+	}
+}

@@ -38,7 +38,11 @@ func (d *conditional) run() error {
 		if err != nil || len(d.records) == 0 {
 			return err
 		}
-		retry, err := d.apply(&r)
+		d.c.turns.decides(d.ticket, true)
+		retry, err := d.overtaken(&r)
+		if err == nil && !retry {
+			retry, err = d.send()
+		}
 		if !retry {
 			return err
 		}
@@ -51,18 +55,6 @@ func (d *conditional) run() error {
 		pause := time.Millisecond + time.Duration(d.c.o.Random(2*int64(tries)*int64(time.Millisecond)))
 		_ = task.Pause(context.Background(), d.tasks, pause)
 	}
-}
-
-// apply has the replicas accept the outcome of a read. If it returns retry, none has.
-func (d *conditional) apply(r *result) (retry bool, err error) {
-	if d.needsArbiter() {
-		return d.sendByArbiter()
-	}
-	d.c.turns.decides(d.ticket, true)
-	if retry, err = d.overtaken(r); retry || err != nil {
-		return retry, err
-	}
-	return d.send(false)
 }
 
 // decide reads the keys, and runs the command's step over the result.
@@ -121,10 +113,9 @@ func (d *conditional) overtaken(r *result) (yes bool, err error) {
 	return yes, err
 }
 
-// send sends the records until the outcome is known. If it returns retry, no replica has accepted them. sent says
-// that one has.
-func (d *conditional) send(sent bool) (retry bool, err error) {
-	for ; ; sent = true {
+// send sends the records until the outcome is known. If it returns retry, no replica has accepted them.
+func (d *conditional) send() (retry bool, err error) {
+	for sent := false; ; sent = true {
 		v, accepted := d.exchange(sent)
 		switch {
 		case v == quorum.Met:
@@ -161,14 +152,10 @@ func (d *conditional) unmet(v quorum.Verdict, accepted int) error {
 	return &Error{v.Error(accepted, d.W)}
 }
 
-func (d *conditional) request() *WriteRequest {
-	return &WriteRequest{Ring: d.ring, Since: d.since, Conditional: true, Records: d.records, Checks: d.checks}
-}
-
 // exchange sends the records to the replicas once. sent says that some may have accepted them before.
 func (d *conditional) exchange(sent bool) (v quorum.Verdict, accepted int) {
 	others := slices.DeleteFunc(d.targets(), func(t quorum.Target) bool { return t.Node == d.self })
-	request := d.request()
+	request := &WriteRequest{Ring: d.ring, Since: d.since, Conditional: true, Records: d.records, Checks: d.checks}
 	d.copies.again()
 	q, effects := quorum.NewConditional(quorum.ConditionalOptions{
 		N: len(d.owners), W: d.W, Lenient: d.c.o.Sloppy, SelfWeak: d.c.status.Lost(),

@@ -56,7 +56,7 @@ func TestWritesOfOneKeyThroughAllNodes(t *testing.T) {
 		simOptions
 		sets int // of 880 or so, in 100 runs: how many may fail
 		dels int // and of 440 or so
-	}{{three, 3, 4}, {simOptions{nodes: 5, n: 5, r: 3, w: 3}, 1, 40}} {
+	}{{three, 3, 4}, {simOptions{nodes: 5, n: 5, r: 3, w: 3}, 1, 20}} {
 		failed, dels := 0, 0
 		runs := 100
 		if testing.Short() {

@@ -37,6 +37,7 @@ type Options struct {
 	Transport Transport
 	Keeper    Keeper // may be nil
 	Upgraded  bool   // the directory was written by a version without logs, unless Keeper has something
+	Needed    bool   // commands on strings are not safe without the logs, so an upgraded directory must not hold them back
 	Lost      bool   // the node may have forgotten what it has acknowledged
 
 	Timeout   time.Duration // of a call to another member

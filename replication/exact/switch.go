@@ -82,6 +82,9 @@ func (l *Log) load() (lost bool) {
 			l.o.Log.Error("cannot read the state of the logs", "err", err)
 		}
 	}
+	if l.o.Needed {
+		s.level = max(s.level, willing)
+	}
 	l.saved.Store(&s)
 	// Repair asks whether a directory is an old copy only if it has entries.
 	return lost || member && l.o.Store.Stats().Keys == 0
