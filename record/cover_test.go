@@ -31,3 +31,15 @@ func TestCover(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesBelowACoverAreCut(t *testing.T) {
+	var none Versioned
+	cover := none.Cover(Dot{Actor: 11, HLC: 30})
+	hidden := none.Put(Dot{Actor: 12, HLC: 10}, NewValue([]byte("hidden"), 0))
+	merged := Merge(&cover, &hidden)
+	cut, changed := merged.CutExpired(0)
+	decoded, err := DecodeVersioned(cut.Append(nil))
+	if !changed || err != nil || !decoded.Reapable(0) {
+		t.Errorf("got %+v, changed %v, error %v", decoded, changed, err)
+	}
+}

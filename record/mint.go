@@ -79,18 +79,24 @@ func (w *Versioned) Keep(dot Dot, expireAt, nowMilli int64) (m Versioned, ok boo
 
 // CutExpired returns w without the bytes of the values that had expired at beforeMilli. Their dots
 // and expiries remain, so it is the same version and needs no new dot. If there is nothing to cut,
-// changed is false and m is w.
+// changed is false and m is w. Values below a cover become covers.
 func (w *Versioned) CutExpired(beforeMilli int64) (m Versioned, changed bool) {
 	m = *w
 	for i := range w.Values {
 		v := &w.Values[i]
-		if v.Cut || !v.Expired(beforeMilli) {
+		expireAt := v.ExpireAt
+		if w.Values[0].IsCover() {
+			expireAt = coverExpiry
+		} else if !v.Expired(beforeMilli) {
+			continue
+		}
+		if v.Cut {
 			continue
 		}
 		if !changed {
 			m.Values, changed = slices.Clone(w.Values), true
 		}
-		m.Values[i] = Value{Type: v.Type, Dot: v.Dot, ExpireAt: v.ExpireAt, Cut: true}
+		m.Values[i] = Value{Type: v.Type, Dot: v.Dot, ExpireAt: expireAt, Cut: true}
 	}
 	return m, changed
 }

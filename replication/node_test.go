@@ -120,7 +120,7 @@ func TestManyCopiesNeedTheLogs(t *testing.T) {
 		clock := record.NewClock(func() int64 { return time.Now().UnixMilli() })
 		store := replica.Open(replica.Options{Engine: memory.New(), Clock: clock, Actor: 1, Replicated: true, Log: log})
 		node := New(Options{Store: store, Transport: nobody{}, N: tt.n, R: tt.w, W: tt.w, Logs: &Logs{Upgraded: true}, Log: log})
-		node.SetView(viewOf(1, 1, 1, 1))
+		node.SetView(viewOf(1, 1, 1, 1, 2)) // the other member is down, and may run any version
 		if node.logs.TakesStrings() != tt.want {
 			t.Errorf("N=%d, W=%d: strings use the logs: %v, want %v", tt.n, tt.w, !tt.want, tt.want)
 		}

@@ -126,7 +126,7 @@ func (m *contextWrite) decide(old []found) ([]change, error) {
 	if m.overtaken(w) {
 		return nil, ErrStale
 	}
-	seen := func(v record.Value) bool { return m.context.Has(v.Dot) }
+	seen := func(v record.Value) bool { return m.context.Has(v.Dot) && !v.IsCover() }
 	// The client may have seen, on another node, a value that has not arrived here yet. It must be deleted when it
 	// does.
 	if m.deletes && w.Vector.Covers(m.context) && !slices.ContainsFunc(w.Values, seen) {
@@ -139,12 +139,22 @@ func (m *contextWrite) merge(old *record.Versioned, dot record.Dot) record.Versi
 	var w record.Versioned
 	if m.deletes {
 		w, m.dropped = old.DeleteContext(m.context, dot, record.MaxSiblings)
-		m.removed = len(old.Values) - len(w.Values) - m.dropped
+		m.removed = max(countValues(old)-countValues(&w)-m.dropped, 0)
 	} else {
 		w, m.dropped = old.PutContext(m.context, dot, m.value, record.MaxSiblings)
 	}
-	m.siblings, m.vector = len(w.Values), w.Vector
+	m.siblings, m.vector = countValues(&w), w.Vector
 	return cloned(&w)
+}
+
+// countValues returns the number of a record's values that are no covers.
+func countValues(w *record.Versioned) (n int) {
+	for i := range w.Values {
+		if !w.Values[i].IsCover() {
+			n++
+		}
+	}
+	return n
 }
 
 // awaitDurable waits until this node's copy is durable. If it never is, the write succeeds with W copies on other

@@ -393,6 +393,9 @@ func (l *Log) tickLoop() {
 		if now := l.o.Tasks.Now(); now-last >= l.tick() {
 			last = now
 			l.ticks.Add(1)
+			if l.o.Needed && !l.On() {
+				l.agree() // it depends on which members answer
+			}
 			if l.validStanding() == nil {
 				l.surveyNow.Set()
 			}

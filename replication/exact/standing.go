@@ -59,11 +59,12 @@ func (l *Log) validStanding() *standing {
 // complete reports whether all members that were asked have answered.
 func (s *standing) complete() bool { return len(s.answered) == len(s.asked) }
 
-// noteQuorum notes whether enough owners of a slot have answered. If too few can be reached at all, the slot does not
-// count, because nobody can write it.
+// noteQuorum notes whether enough owners of a slot have answered. If a majority of the members has, and the missing
+// owners cannot be reached, the slot does not count, because they are probably down.
 func (s *standing) noteQuorum(o *slotlog.Owners, voters slotlog.Voters) {
 	silent := func(c contact) bool { return slices.Contains(o.First, c.id) && !slices.Contains(s.answered, c.id) }
-	if !voters.Quorum(o) && (len(s.answered) == 0 || slices.ContainsFunc(s.asked, silent)) {
+	minority := 2*(len(s.answered)+1) <= len(s.view.Members)
+	if !voters.Quorum(o) && (minority || slices.ContainsFunc(s.asked, silent)) {
 		s.unsure = true
 	}
 }

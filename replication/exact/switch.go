@@ -162,7 +162,9 @@ func (l *Log) agree() {
 	}
 	agreed, old := l.saved.Load().level >= willing, []ring.ID(nil)
 	for _, id := range v.Members {
-		agreed = agreed && (id == v.Self || l.levels[id] >= willing)
+		// If strings need the logs, they must wait for a member that has not answered yet: see maySwitchOn.
+		awaited := l.o.Needed && l.levels[id] == unknown && !l.up(v, id)
+		agreed = agreed && (id == v.Self || l.levels[id] >= willing || awaited)
 		if l.levels[id] == absent {
 			old = append(old, id)
 		}

@@ -133,6 +133,9 @@ func shownBy(w *record.Versioned, now int64) int64 {
 			next = min(next, v.ExpireAt)
 		}
 	}
+	if left && w.Values[0].IsCover() {
+		next = 0 // what it hides is cut at once
+	}
 	if left {
 		return -max(next, 2)
 	}

@@ -46,8 +46,9 @@ func (c *Claim) Plan(plain *record.Versioned, now int64, next func(floor record.
 	}
 	siblings := to.Rest.Values[1:]
 	to.Rest = to.Rest.Delete(record.Dot{Actor: Mover, HLC: next(to.Rest.Vector.Max())})
-	if !v.IsCover() {
-		to.Value = &v
+	to.Value = &v
+	if v.IsCover() {
+		to.Value = nil
 	}
 	if !v.Expired(now) { // otherwise they are hidden for good
 		to.Rest.Values = siblings

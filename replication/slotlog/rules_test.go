@@ -162,3 +162,17 @@ func TestAValueIsNotMovedTwice(t *testing.T) {
 		t.Error("the claim's own move was taken for an earlier one")
 	}
 }
+
+// TestACoverGivesTheLogNoValue checks that a move takes neither a cover nor what that hides, not even from an earlier plan.
+func TestACoverGivesTheLogNoValue(t *testing.T) {
+	next := func(floor record.HLC) record.HLC { return floor + 1 }
+	hidden := written(record.Versioned{}, 10, 100, "hidden")
+	cover := new(record.Versioned).Cover(record.Dot{Actor: 11, HLC: 500})
+	plain := record.Merge(&hidden, &cover)
+	for _, c := range []Claim{{}, new(Claim).Plan(&hidden, 1, next)} {
+		got := c.Plan(&plain, 1, next)
+		if got.Value != nil || len(got.Rest.Values) > 0 {
+			t.Errorf("the plan after %+v is %+v", c, got)
+		}
+	}
+}
