@@ -139,7 +139,8 @@ func (p *pair) testUnknown(t *testing.T) {
 		{"x", strings.Repeat("y", 120), "z", "z", "z", "z", "z"}, {"'quoted'", "'a'"}, {"get|set"},
 		{"config|get", "x"}, {"GET "}, {" GET", "k"},
 		{"x", "", "", ""}, {"x", "a\nb\tc"}, append([]string{"x"}, strings.Split(strings.Repeat("y ", 100), " ")...),
-		{strings.Repeat("z", 128)}, {strings.Repeat("z", 129)}, {"%s%d%n", "%s"}, {"GET\x00", "k"},
+		{strings.Repeat("z", 128)}, {strings.Repeat("z", 129)}, {"%s%d%n", "%s"},
+		{"NOSUCH\x00GET", "k"}, // redis-server takes "GET\x00" for GET whenever its random hash puts both into one bucket
 	} {
 		units = append(units, one(args...))
 	}
