@@ -72,6 +72,7 @@ background_checks() {
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
   go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./lua ./membership/change ./replication/quorum ./ring
+  go test -vet=off -run "^($slow_clusters)\$" .
   step "simulated clusters"
   go test -vet=off -short ./sim
   step "simulations and pure packages, with the race detector"
@@ -88,7 +89,8 @@ short=-short # fewer seeds of what the race detector makes slow
 [ "${1:-}" = "--soak" ] && export RLDB_SOAK=1 short=
 # These tests run only in the background, without the race detector. Two measure memory and disk space, and the others
 # are slow with it.
-unraced="^(TestIndexBytes|TestDiskUse${short:+|TestScriptCache|TestCopyOfLargeCollection|TestRestoreChecksPages})\$"
+slow_clusters='TestIdleWaitersInCluster|TestClusterRefusesBeforeAllocating|TestLargeTemporaryValueInCluster|TestAStringStaysSmallEnoughToCopy'
+unraced="^(TestIndexBytes|TestDiskUse${short:+|TestScriptCache|TestCopyOfLargeCollection|TestRestoreChecksPages|$slow_clusters})\$"
 install_missing
 # Much of the time is spent on compiling and linking. So everything without the race detector is compiled with the same
 # settings, those of the binary that is shipped; nothing is linked with information for debuggers; and vet runs once.

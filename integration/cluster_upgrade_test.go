@@ -28,6 +28,7 @@ func releasedBinary(t *testing.T, released string) string {
 // TestRollingUpgrade replaces the nodes of the first release one by one, goes back, and upgrades again. Counters work all
 // the time, and collections once all members are new.
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	old, current := releasedBinary(t, "9081ae3"), nodeBinary(t, true)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, noNudge: true, prepare: func(c *testCluster) {
 		for _, n := range c.nodes {

@@ -140,7 +140,7 @@ func (p *pair) testUnknown(t *testing.T) {
 		{"config|get", "x"}, {"GET "}, {" GET", "k"},
 		{"x", "", "", ""}, {"x", "a\nb\tc"}, append([]string{"x"}, strings.Split(strings.Repeat("y ", 100), " ")...),
 		{strings.Repeat("z", 128)}, {strings.Repeat("z", 129)}, {"%s%d%n", "%s"},
-		{"NOSUCH\x00GET", "k"}, // redis-server takes "GET\x00" for GET whenever its random hash puts both into one bucket
+		{"NOSUCH\x00GET", "k"}, // not "GET\x00": some runs of redis-server take that for GET, and most do not
 	} {
 		units = append(units, one(args...))
 	}

@@ -21,8 +21,8 @@
 //	wall_clock_test.go      set the wall clock of one process
 //	fake_servers_test.go    servers and proxies that answer wrongly
 //
-// Tests whose result does not depend on time call t.Parallel. They run after the others, two at a time on two
-// processors. Those with clusters use longTimeout, because a busy machine must not make a node look failed.
+// Tests whose result does not depend on time call t.Parallel. They run after the others, three at a time in
+// CI. Those with clusters use longTimeout, because a busy machine must not make a node look failed.
 //
 // TestDifferential has the commands in family_*_test.go, and the accepted differences in differences_test.go.
 //

@@ -43,6 +43,7 @@ func checkData(t *testing.T, c *conn) {
 // TestDataSurvivesARestart stops a node with SIGTERM, and then with SHUTDOWN NOSAVE. Each time the next process has
 // all data, and has nothing to recover.
 func TestDataSurvivesARestart(t *testing.T) {
+	t.Parallel()
 	forEachEngine(t, []string{"default", "bitcask", "lsm"}, func(t *testing.T, engine string) {
 		o := nodeOptions{engine: engine, dir: filepath.Join(t.TempDir(), "data")}
 		p := startNode(t, o)

@@ -151,6 +151,7 @@ func testExactUnderFaults(t *testing.T, engine string, size int) {
 
 // TestDifferentialCluster is TestDifferential in database 1 of a cluster, through a node that must forward every command.
 func TestDifferentialCluster(t *testing.T) {
+	t.Parallel()
 	engines := []string{"bitcask"}
 	if soak() {
 		engines = allEngines
@@ -195,6 +196,7 @@ func comparePipelines(t *testing.T, together, single *conn) {
 
 // TestExactCommands tries what differs between a cluster and one node, on four nodes, one of which is no owner.
 func TestExactCommands(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 4, clusterOptions{race: true, longTimeout: true,
 		flags: append([]string{"--lua-time-limit", "0"}, forwarding...)})
 	primary, others := c.byRole(1, "")

@@ -107,9 +107,10 @@ var (
 
 // TestRollingLossOfData takes the data of each node in turn, as soon as that is called safe.
 func TestRollingLossOfData(t *testing.T) {
+	t.Parallel()
 	for _, engine := range []string{"bitcask", "memory"} {
 		t.Run(engine, func(t *testing.T) {
-			c := startCluster(t, 3, clusterOptions{engine: engine, flags: slowCopies})
+			c := startCluster(t, 3, clusterOptions{engine: engine, longTimeout: true, flags: slowCopies})
 			data := smallData
 			if soak() {
 				data.pairs *= 20
@@ -161,7 +162,8 @@ func httpStatus(t *testing.T, port int, path string) (int, string) {
 
 // TestSignalsOfAReplacement checks what a node says while it gets the data of the one that it replaces.
 func TestSignalsOfAReplacement(t *testing.T) {
-	c := startCluster(t, 3, clusterOptions{flags: forwarding})
+	t.Parallel()
+	c := startCluster(t, 3, clusterOptions{longTimeout: true, flags: forwarding})
 	smallData.write(c.nodes[0])
 	n, port := c.nodes[2], freePort(t)
 	n.kill()
@@ -198,7 +200,8 @@ func TestSignalsOfAReplacement(t *testing.T) {
 
 // TestMemoryNodesWaitForEmptyOnes restarts each node as soon as the previous one answers.
 func TestMemoryNodesWaitForEmptyOnes(t *testing.T) {
-	c := startCluster(t, 3, clusterOptions{flags: append([]string{"--shutdown-timeout", "50"}, slowCopies...)})
+	t.Parallel()
+	c := startCluster(t, 3, clusterOptions{longTimeout: true, flags: append([]string{"--shutdown-timeout", "50"}, slowCopies...)})
 	data := dataSet{database: 1, pairs: 500, size: 2000}
 	data.write(c.nodes[0])
 	for _, n := range c.nodes {
@@ -227,7 +230,8 @@ func TestMemoryNodesWaitForEmptyOnes(t *testing.T) {
 
 // TestLeavingBelowN has two nodes of three leave while the third lacks their writes.
 func TestLeavingBelowN(t *testing.T) {
-	c := startCluster(t, 3, clusterOptions{engine: "bitcask", flags: slowCopies})
+	t.Parallel()
+	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true, flags: slowCopies})
 	last := c.nodes[2]
 	last.connectTo(1).mustDo(t, "HSET", "first", "f", "v")
 	last.kill()

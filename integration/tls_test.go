@@ -89,6 +89,7 @@ func writePEM(t *testing.T, path, kind string, der []byte) {
 
 // TestTLS uses redis-cli and go-redis over TLS, with and without a certificate of the client.
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	a := newAuthority(t)
 	a.issue(t, "server")
 	a.issue(t, "client")

@@ -163,6 +163,7 @@ func fetchRDB(t *testing.T, addr string) (dir string, keys int) {
 
 // TestFilesOfRedis moves keys between redis-server and a node, as files and as payloads.
 func TestFilesOfRedis(t *testing.T) {
+	t.Parallel()
 	skipIfRedis(t)
 	dir := t.TempDir()
 	ref := startRedis(t, nodeOptions{flags: []string{"--dir", dir, "--repl-diskless-sync-delay", "0"}})

@@ -41,7 +41,7 @@ func run(args []string) error {
 
 // goTest runs the tests once. The report has the failed tests; an error means that it could not run them.
 func goTest(log io.Writer, args []string) (*report, error) {
-	flags, env := []string{"test", "-json", "-vet=off", "-timeout=60m"}, os.Environ()
+	flags, env := []string{"test", "-json", "-vet=off", "-timeout=60m", "-parallel=3"}, os.Environ()
 	// The nodes have the race detector anyway. In the clients it finds only bugs of the tests, and makes them slower.
 	if os.Getenv("RLDB_SOAK") != "" {
 		flags, env = append(flags, "-race"), append(env, "CGO_ENABLED=1")
