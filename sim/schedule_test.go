@@ -87,7 +87,8 @@ var brokenRules = []struct {
 	{"an old copy counts", kindOfSchedule{Schedule: Schedule{Lossy: true, Cuts: true, Copies: true}}, 3, Bugs{NoMarks: true}},
 	{"a follower takes an early answer without the write", partitions.only(swap), 3, Bugs{Logs: exact.Faults{NoWait: true}}},
 	{"half a copy counts", pieces.only(swap), 3, Bugs{Logs: exact.Faults{HalfCounts: true}}},
-	{"half a copy hides the writes that it was made of", pieces.only(swap), 5, Bugs{LogBugs: LogBugs{NoOldLog: true}}},
+	{"half a copy hides the writes that it was made of", pieces.only(swap), 5,
+		Bugs{LogBugs: LogBugs{NoOldLog: true}, Logs: exact.Faults{NoBackout: true}}}, // either rule suffices here
 }
 
 // TestSchedulesFindFaults breaks rules of the logs, and looks for a seed that notices it. TestScripts has the

@@ -32,7 +32,7 @@ func (s *slot) saveReplaced(t task.Tasks, from slotlog.State, changes []byte) er
 	saves := s.backout != noBackout
 	s.mu.Unlock()
 	if !from.Incomplete {
-		saves = from.Version != slotlog.Version{}
+		saves = from.Version != slotlog.Version{} && !s.l.o.Faults.NoBackout
 	}
 	if !from.Incomplete || !saves {
 		err := s.discardSaved(t)

@@ -80,6 +80,7 @@ type Faults struct {
 	NoSync       bool // a plain write of a logged key is answered without the leader
 	TrustMoving  bool // a leader settles the claims that an earlier one has left moving, without asking anybody
 	HalfCounts   bool // an owner with half a copy counts
+	NoBackout    bool // an owner with half a copy does not take it back
 	NoWait       bool // a follower takes an early answer without the writes
 	OldDecisions bool // an owner promises terms of decisions that it has left behind
 
