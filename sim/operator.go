@@ -34,12 +34,14 @@ func (c *cluster) shrink() {
 		n.wish = change.Leave
 	}
 	c.workWithFaults()
-	if !c.awaitThat("the members have left", func() bool { return len(c.members()) == left }) {
+	if !c.awaitThat("the members have left", func() bool { return len(c.members()) == left && h.away == 0 }) {
 		return
 	}
 	for range c.o.N - left {
 		n := c.addNode()
 		h.join(n, n.peer)
+		// Newcomers that have not heard the cluster's time can outvote it: see docs/BUGS.md.
+		c.awaitThat("a newcomer has the time", func() bool { return !n.running() || n.process.time.last.Settled })
 	}
 	c.workWithFaults()
 	c.endFinale()
