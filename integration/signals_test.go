@@ -281,17 +281,22 @@ func testReturningNode(t *testing.T, database int, away fault) {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer over.Store(true)
+	var answered, refused atomic.Int64
 	longest := make([]time.Duration, len(c.nodes))
 	for i, n := range c.nodes {
 		x := n.connectTo(database)
 		clients.Go(func() {
 			for ; !over.Load(); pause(2 * time.Millisecond) {
 				sent := time.Now()
-				_, err := x.do("HINCRBY", "counter", "n", "1")
+				f, err := x.do("HINCRBY", "counter", "n", "1")
 				longest[i] = max(longest[i], time.Since(sent))
 				if err != nil {
 					t.Errorf("%s: %v", n.name, err)
 					return
+				}
+				answered.Add(1)
+				if f.isError() {
+					refused.Add(1)
 				}
 			}
 		})
@@ -306,6 +311,10 @@ func testReturningNode(t *testing.T, database int, away fault) {
 	over.Store(true)
 	clients.Wait()
 	t.Logf("announced after %v, healthy after %v; the longest commands at the nodes took %v", announced, healthy, longest)
+	t.Logf("%d of %d commands got an error", refused.Load(), answered.Load())
+	if 10*refused.Load() > answered.Load() { // the node may refuse its first ones, until it reaches the others
+		t.Error("too many commands got an error")
+	}
 	if announced < healthy/2 {
 		t.Errorf("%s was announced after %v, but has caught up only after %v", primary.name, announced, healthy)
 	}
