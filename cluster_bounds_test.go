@@ -87,7 +87,8 @@ func lastReply(t *testing.T, n *node, commands [][]string) (reply string, alloca
 	for _, words := range commands {
 		c.send(words...)
 		v, err := c.tryRead()
-		if reply = fmt.Sprint(v); err != nil {
+		reply = fmt.Sprint(v)
+		if err != nil {
 			reply = err.Error()
 		}
 	}

@@ -104,7 +104,8 @@ func (n *node) lookAtFiles() {
 	now := n.live.Config()
 	n.fileUse.Store(int64(fileUse(now, members)))
 	room, limit := clientRoom(int(n.fileUse.Load()), now.MaxClients)
-	if room = max(room, 1); room >= now.MaxClients {
+	room = max(room, 1)
+	if room >= now.MaxClients {
 		return
 	}
 	if err := n.live.Adjust([][2]string{{"maxclients", strconv.Itoa(room)}}); err != nil {

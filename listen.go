@@ -36,12 +36,14 @@ func (n *node) listen(cfg *conf.Config) (err error) {
 	}
 	port := 0
 	if cfg.ServesPlain() {
-		if port, err = n.onEachAddress("port", cfg.Port, clients(nil)); err != nil {
+		port, err = n.onEachAddress("port", cfg.Port, clients(nil))
+		if err != nil {
 			return err
 		}
 	}
 	if cfg.TLSPort != 0 {
-		if n.tlsPort, err = n.onEachAddress("tls-port", cfg.TLSPort, clients(n.certs.Clients())); err != nil {
+		n.tlsPort, err = n.onEachAddress("tls-port", cfg.TLSPort, clients(n.certs.Clients()))
+		if err != nil {
 			return err
 		}
 	}
@@ -85,7 +87,8 @@ func (n *node) openCerts(cfg *conf.Config) (err error) {
 	if cfg.TLSPort == 0 && !cfg.TLSCluster {
 		return nil
 	}
-	if n.certs, err = certs.Open(tlsFiles(cfg), n.log, nil); err != nil {
+	n.certs, err = certs.Open(tlsFiles(cfg), n.log, nil)
+	if err != nil {
 		return err
 	}
 	n.live.LoadFiles(func(now *conf.Config) (func(), error) {

@@ -70,7 +70,8 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	var member command.Cluster
 	var copies command.Copies
 	if cfg.Cluster {
-		if n.cluster, err = cluster.New(n.clusterOptions(cfg, eng)); err != nil {
+		n.cluster, err = cluster.New(n.clusterOptions(cfg, eng))
+		if err != nil {
 			n.closeStore()
 			return nil, err
 		}
@@ -97,7 +98,8 @@ func start(cfg *conf.Config, log *slog.Logger, level *slog.LevelVar, shutdown fu
 	}
 	n.commands.Attach(n.front)
 	n.followSettings(eng, level)
-	if err = n.listen(cfg); err == nil {
+	err = n.listen(cfg)
+	if err == nil {
 		err = n.serveMetrics(cfg)
 	}
 	if err == nil {
@@ -200,7 +202,8 @@ func (n *node) enter(cfg *conf.Config) (err error) {
 	if port == n.tlsPort {
 		port = 0
 	}
-	if e.Listeners, e.PeerPort, err = n.listenTCP("peer-port", e.PeerPort); err != nil {
+	e.Listeners, e.PeerPort, err = n.listenTCP("peer-port", e.PeerPort)
+	if err != nil {
 		return err
 	}
 	e.Self = selfOf(cfg, port, n.tlsPort, e.PeerPort, e.GossipPort)

@@ -104,7 +104,8 @@ func pingNode(cfg *conf.Config, at string, check *nodeCheck) error {
 		if err != nil {
 			return err
 		}
-		if tc = set.Dial(); at == "" || isLoopback(host) {
+		tc = set.Dial()
+		if at == "" || isLoopback(host) {
 			tc = set.DialSelf()
 		}
 	}

@@ -25,7 +25,8 @@ func openLog(cfg *conf.Config, level slog.Leveler, stderr io.Writer) (*slog.Logg
 	out := stderr
 	if cfg.LogFile != "" {
 		var err error
-		if out, err = system.OpenLog(cfg.LogFile); err != nil {
+		out, err = system.OpenLog(cfg.LogFile)
+		if err != nil {
 			return nil, fmt.Errorf("logfile: %w", err)
 		}
 	}

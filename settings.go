@@ -132,7 +132,8 @@ func selfOf(c *conf.Config, port, tlsPort, peerPort, gossipPort int) membership.
 	if c.Endpoint == "hostname" {
 		s.Host = c.Hostname
 	}
-	if s.Hostname = c.Hostname; net.ParseIP(s.Host) == nil {
+	s.Hostname = c.Hostname
+	if net.ParseIP(s.Host) == nil {
 		s.Hostname = cmp.Or(c.Hostname, s.Host)
 	}
 	if port != 0 {

@@ -233,7 +233,8 @@ func (m *mover) secure(c *tls.Config) error {
 		if err != nil {
 			return err
 		}
-		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(text) {
+		c.RootCAs = x509.NewCertPool()
+		if !c.RootCAs.AppendCertsFromPEM(text) {
 			return fmt.Errorf("%s has no certificate", m.ca)
 		}
 	}

@@ -30,7 +30,8 @@ func (c *Catalog) ParseFile(name string, data []byte, allChannels bool) ([]*User
 			err = fmt.Errorf("Duplicate user '%.128s' found", u.Name)
 		}
 		if err != nil {
-			if faults = append(faults, fmt.Sprintf("%s:%d: %v", name, i+1, err)); len(faults) == mostFaults {
+			faults = append(faults, fmt.Sprintf("%s:%d: %v", name, i+1, err))
+			if len(faults) == mostFaults {
 				break
 			}
 			continue

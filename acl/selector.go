@@ -139,7 +139,8 @@ func (s *Selector) allowAll(on bool) {
 	for i := range s.allowed {
 		s.allowed[i] = on
 	}
-	if s.firstArgs, s.rules = nil, []string{"-@all"}; on {
+	s.firstArgs, s.rules = nil, []string{"-@all"}
+	if on {
 		s.rules[0] = "+@all"
 	}
 }

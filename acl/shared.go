@@ -32,7 +32,8 @@ func lineOf(name string, u *User) string {
 
 // change is put for a change that other nodes must learn. It appends that to changes. The caller must hold mu.
 func (x *Users) change(changes Changes, name string, u *User) Changes {
-	if x.put(name, u); x.now == nil {
+	x.put(name, u)
+	if x.now == nil {
 		return nil
 	}
 	x.latest = max(x.now(), x.latest+1)
@@ -110,13 +111,15 @@ func (x *Users) parseState(all []string) (s state, err error) {
 		return s, errState
 	}
 	s.name = all[2]
-	if s.stamp, err = strconv.ParseInt(all[0], 10, 63); err != nil || s.stamp <= 0 {
+	s.stamp, err = strconv.ParseInt(all[0], 10, 63)
+	if err != nil || s.stamp <= 0 {
 		return s, errState
 	}
 	if all[1] == "deleted" && len(all) == 3 && s.name != Default {
 		return s, nil
 	}
-	if s.user, err = x.catalog.ParseLine(all[1:], false); err != nil {
+	s.user, err = x.catalog.ParseLine(all[1:], false)
+	if err != nil {
 		return s, fmt.Errorf("user %.128q: %w", s.name, err)
 	}
 	return s, nil

@@ -94,7 +94,8 @@ func (c *Catalog) Edit(name string, old *User, rules []string, allChannels bool)
 	root := &e.Selectors[0]
 	root.tidy(c)
 	e.unrestricted = root.allKeys && root.allChannels && !slices.Contains(root.allowed, false)
-	if e.text = e.describe(); len(e.text) > longestUser {
+	e.text = e.describe()
+	if len(e.text) > longestUser {
 		return nil, errLarge
 	}
 	return e.User, nil
@@ -105,7 +106,8 @@ func joinSelectors(all []string) (rules []string, err error) {
 	for len(all) > 0 {
 		n := 1
 		if strings.HasPrefix(all[0], "(") {
-			if n += slices.IndexFunc(all, func(w string) bool { return strings.HasSuffix(w, ")") }); n == 0 {
+			n += slices.IndexFunc(all, func(w string) bool { return strings.HasSuffix(w, ")") })
+			if n == 0 {
 				return nil, fmt.Errorf("Unmatched parenthesis in acl selector starting at '%.1024s'.", all[0])
 			}
 		}

@@ -105,7 +105,8 @@ func (x *Users) put(name string, u *User) {
 		a = &Account{Name: name}
 	}
 	x.bytes += sizeOf(u) - sizeOf(a.user.Swap(u))
-	if x.accounts[name] = a; u == nil {
+	x.accounts[name] = a
+	if u == nil {
 		delete(x.accounts, name)
 	}
 }

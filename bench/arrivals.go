@@ -72,7 +72,8 @@ func (a *arrivals) run(ctx context.Context, addr string) error {
 	clients, sent := make([]*client, a.connections), make([]chan int, a.connections)
 	for c := range clients {
 		var err error
-		if clients[c], err = dial(g.ctx, addr); err != nil {
+		clients[c], err = dial(g.ctx, addr)
+		if err != nil {
 			return err
 		}
 		defer clients[c].close()

@@ -105,7 +105,8 @@ func readFiles(_ context.Context, t *trial) error {
 	return filepath.WalkDir(t.c.dir, func(path string, d fs.DirEntry, err error) error {
 		var f *os.File
 		if err == nil && d.Type().IsRegular() {
-			if f, err = os.Open(path); err == nil {
+			f, err = os.Open(path)
+			if err == nil {
 				_, err = io.Copy(io.Discard, f)
 				f.Close()
 			}
@@ -190,7 +191,8 @@ func (c *cluster) settled(ctx context.Context) (int64, error) {
 	var seen []int64
 	for began := time.Now(); ; {
 		rss, err := c.resident()
-		if seen = append(seen, rss); err != nil || steady(seen) || time.Since(began) > settleMost {
+		seen = append(seen, rss)
+		if err != nil || steady(seen) || time.Since(began) > settleMost {
 			return rss, err
 		}
 		if err := pause(ctx, settleEvery); err != nil {

@@ -61,7 +61,8 @@ func summarize(stage string, rows []*row) (notes []string) {
 		var worst *row
 		for _, r := range rows {
 			if ratio, ok := r.ratio(first, peer.Subject, serverCPU); ok {
-				if ratios = append(ratios, ratio); ratio == slices.Max(ratios) {
+				ratios = append(ratios, ratio)
+				if ratio == slices.Max(ratios) {
 					worst = r
 				}
 			}

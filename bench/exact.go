@@ -44,7 +44,8 @@ func writeLoads(name string, l load) []measurement {
 	all := []measurement{l.measurement(fmt.Sprintf("%s, depth %d", name, l.depth))}
 	l.wait = waitEach
 	all = append(all, l.measurement(fmt.Sprintf("%s, WAIT 1 after each, depth %d", name, l.depth)))
-	if l.wait = waitAtTheEnd; l.depth > 1 {
+	l.wait = waitAtTheEnd
+	if l.depth > 1 {
 		all = append(all, l.measurement(fmt.Sprintf("%s, WAIT 1 after each pipeline, depth %d", name, l.depth)))
 	}
 	return all

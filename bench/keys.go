@@ -88,7 +88,8 @@ func (k keyspace) servedBy(ctx context.Context, c *cluster, addr string) ([]int3
 	var m *slotMap
 	if c.slots {
 		var err error
-		if m, err = slotMapOf(ctx, addr); err != nil {
+		m, err = slotMapOf(ctx, addr)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -96,7 +97,8 @@ func (k keyspace) servedBy(ctx context.Context, c *cluster, addr string) ([]int3
 	key := make([]byte, keyLen)
 	for i := range k.n {
 		if m != nil {
-			if putKey(key, i); m[slotOf(key)] != addr {
+			putKey(key, i)
+			if m[slotOf(key)] != addr {
 				continue
 			}
 		}

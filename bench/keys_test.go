@@ -9,7 +9,8 @@ import (
 func TestPutKey(t *testing.T) {
 	for i, want := range map[int]string{0: "key:000000000000", 7: "key:000000000007", 9_999_999: "key:000009999999", 123456789012: "key:123456789012"} {
 		var key [keyLen]byte
-		if putKey(key[:], i); string(key[:]) != want {
+		putKey(key[:], i)
+		if string(key[:]) != want {
 			t.Errorf("key %d is %q, want %q", i, key, want)
 		}
 	}

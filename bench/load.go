@@ -75,14 +75,16 @@ func (l *load) senders(ctx context.Context, c *cluster) ([]*sender, error) {
 				return nil, err
 			}
 			key := make([]byte, keyLen)
-			if putKey(key, 0); l.at == atPrimary {
+			putKey(key, 0)
+			if l.at == atPrimary {
 				addr = m[slotOf(key)]
 			}
 			own[addr] = []int32{0}
 		}
 		if own[addr] == nil {
 			var err error
-			if own[addr], err = l.keys.servedBy(ctx, c, addr); err != nil {
+			own[addr], err = l.keys.servedBy(ctx, c, addr)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -132,7 +134,8 @@ func (s *sender) addWait() {
 
 // work sends pipelines until the load is over.
 func (s *sender) work(ctx context.Context, over *atomic.Bool) (err error) {
-	if s.client, err = dial(ctx, s.addr); err != nil {
+	s.client, err = dial(ctx, s.addr)
+	if err != nil {
 		return err
 	}
 	defer s.client.close()

@@ -92,7 +92,10 @@ func (n *fakeNode) commands() map[string]int {
 // slotsReply is the reply to CLUSTER SLOTS with two nodes. The first one serves the slots below
 // split.
 func slotsReply(split int, addrs ...string) string {
-	port := func(addr string) string { _, p, _ := net.SplitHostPort(addr); return p }
+	port := func(addr string) string {
+		_, p, _ := net.SplitHostPort(addr)
+		return p
+	}
 	if split > 16383 {
 		return fmt.Sprintf("*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n127.0.0.1\r\n:%s\r\n", port(addrs[0]))
 	}
@@ -269,7 +272,8 @@ func TestClusterLoadFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := all[0] // of the first node, which loses half of its slots
-	if s.client, err = dial(ctx, s.addr); err != nil {
+	s.client, err = dial(ctx, s.addr)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.client.close()

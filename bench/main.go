@@ -74,10 +74,12 @@ func (b *bench) prepare(ctx context.Context) error {
 			" Go: https://go.dev/dl)", strings.Join(missing, ", "))
 	}
 	var err error
-	if b.root, err = output(ctx, ".", "go", "list", "-m", "-f", "{{.Dir}}"); err != nil {
+	b.root, err = output(ctx, ".", "go", "list", "-m", "-f", "{{.Dir}}")
+	if err != nil {
 		return err
 	}
-	if b.dir, err = os.MkdirTemp("", "rldb-bench-"); err != nil {
+	b.dir, err = os.MkdirTemp("", "rldb-bench-")
+	if err != nil {
 		return err
 	}
 	if err := b.build(ctx); err != nil {
@@ -93,14 +95,16 @@ func (b *bench) prepare(ctx context.Context) error {
 
 // build builds the servers that are to be measured, as static binaries.
 func (b *bench) build(ctx context.Context) (err error) {
-	if b.rldb = b.opt.rldb; b.rldb == "" {
+	b.rldb = b.opt.rldb
+	if b.rldb == "" {
 		b.rldb = filepath.Join(b.dir, "rldb")
 		b.logf("building rldb")
 		if _, err := output(ctx, b.root, "env", "CGO_ENABLED=0", "go", "build", "-buildvcs=auto", "-o", b.rldb, "."); err != nil {
 			return err
 		}
 	}
-	if b.olric = b.opt.olric; b.olric == "build" {
+	b.olric = b.opt.olric
+	if b.olric == "build" {
 		b.olric, err = b.buildOlric(ctx)
 	}
 	return err
@@ -155,7 +159,8 @@ func (b *bench) measureOne(ctx context.Context, w workload) error {
 			failed, notes = append(failed, err), append(notes, st.name+": not complete")
 			b.logf("failed: %v", err)
 		}
-		if rows = append(rows, some...); st.summary {
+		rows = append(rows, some...)
+		if st.summary {
 			notes = append(notes, summarize(st.name, some)...)
 		}
 		if ctx.Err() != nil {

@@ -109,7 +109,10 @@ func (b *bench) redisClusters(n int, more ...string) []subject {
 	}, more)...)
 	for i := range all {
 		s := &all[i]
-		s.primaries, s.replicas, s.slots, s.async = n, n, true, true
+		s.primaries = n
+		s.replicas = n
+		s.slots = true
+		s.async = true
 		s.form, s.formed = createRedisCluster, redisFormed
 	}
 	return all

@@ -73,7 +73,8 @@ func (st *stage) fit(free int64, rounds int) (int, string) {
 // run runs a stage and returns its rows.
 func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 	r := &results{}
-	if rounds += rounds * st.extra; st.apart {
+	rounds += rounds * st.extra
+	if st.apart {
 		for _, s := range st.subjects {
 			if err := st.turns(ctx, b, r, []subject{s}, 1, rounds); err != nil {
 				return r.rows, err

@@ -133,7 +133,8 @@ func now(servers ...int) (moment, error) {
 		return moment{}, err
 	}
 	m := moment{at: time.Now(), all: all}
-	if m.others, m.kernel, err = processes(); err != nil {
+	m.others, m.kernel, err = processes()
+	if err != nil {
 		return moment{}, err
 	}
 	for _, server := range servers {

@@ -96,7 +96,8 @@ func (f Files) set(c *contents) (*Set, error) {
 	}
 	client, clientFrom := server, c.cert
 	if f.ClientCert != "" {
-		if client, err = pair(c.clientCert, c.clientKey); err != nil {
+		client, err = pair(c.clientCert, c.clientKey)
+		if err != nil {
 			return nil, err
 		}
 		clientFrom = c.clientCert

@@ -9,7 +9,10 @@ import (
 func TestSteady(t *testing.T) {
 	now := reading{mono: 0, wall: 1000 * time.Hour, boot: 5 * time.Hour}
 	asked := 0
-	s := &Steady{read: func() reading { asked++; return now }}
+	s := &Steady{read: func() reading {
+		asked++
+		return now
+	}}
 	s.look()
 	asked = 0
 	for _, x := range []struct {

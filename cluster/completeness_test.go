@@ -75,7 +75,10 @@ func TestFailedFsyncIsIncomplete(t *testing.T) {
 				}
 			}
 			update()
-			return func() { lost = false; update() }
+			return func() {
+				lost = false
+				update()
+			}
 		}
 		start("an empty directory", false)()
 		start("rebuilt", true)

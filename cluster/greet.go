@@ -28,7 +28,8 @@ func (n *Node) clientOptions(addr string, timeout time.Duration) *redis.Options 
 		Addr: addr, Protocol: 2, DisableIdentity: true, MaxRetries: -1, PoolSize: 1,
 		DialTimeout: timeout, ReadTimeout: timeout, WriteTimeout: timeout, DialerRetries: 1, ContextTimeoutEnabled: true,
 	}
-	if o.Username, o.Password = n.o.Login(); n.o.ClientTLS != nil {
+	o.Username, o.Password = n.o.Login()
+	if n.o.ClientTLS != nil {
 		o.TLSConfig = n.o.ClientTLS()
 	}
 	return o

@@ -111,7 +111,8 @@ func New(o Options) (*Node, error) {
 
 func (n *Node) openReplication() (err error) {
 	var complete bool
-	if n.complete, complete, err = openCompleteness(n.o.Dir, n.o.Durable, n.o.Synced); err != nil {
+	n.complete, complete, err = openCompleteness(n.o.Dir, n.o.Durable, n.o.Synced)
+	if err != nil {
 		return err
 	}
 	now, q, marks := n.o.Store.Time(), n.o.Quorum, system.File(filepath.Join(n.o.Dir, "cluster.marks"))

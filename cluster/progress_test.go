@@ -106,7 +106,8 @@ func TestRingChange(t *testing.T) {
 			t.Errorf("step %d: %+v, want a change that began at %d", i, c, step.began)
 		}
 	}
-	if c = c.next(new(membership.View), at(20)); c.took() != 0 {
+	c = c.next(new(membership.View), at(20))
+	if c.took() != 0 {
 		t.Error("there is no change, but it takes time")
 	}
 }

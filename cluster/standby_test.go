@@ -70,7 +70,8 @@ func TestStandbyIsBounded(t *testing.T) {
 			t.Fatalf("the node waits %v", s.hold)
 		}
 		now = now.Add(s.hold)
-		if s = s.next(now, nil); s.cause != nil {
+		s = s.next(now, nil)
+		if s.cause != nil {
 			t.Fatalf("the node is not back after %v", s.hold)
 		}
 	}

@@ -20,7 +20,8 @@ func (a *arena) take(n int) []byte {
 		return make([]byte, n)
 	}
 	from := len(a.b)
-	if a.asked += n; n > cap(a.b)-from {
+	a.asked += n
+	if n > cap(a.b)-from {
 		return make([]byte, n)
 	}
 	a.b = a.b[:from+n]
@@ -32,7 +33,8 @@ func (a *arena) reset() {
 	if a.asked > cap(a.b) && cap(a.b) < maxArena && a.asked <= 2*maxArena {
 		a.b = make([]byte, min(2*a.asked, maxArena))
 	}
-	if a.b, a.asked = a.b[:0], 0; cap(a.items) > maxItems {
+	a.b, a.asked = a.b[:0], 0
+	if cap(a.items) > maxItems {
 		a.items = nil
 	}
 }

@@ -73,7 +73,8 @@ func (c *common) open(body []byte) error {
 			return ErrFormat
 		}
 		n := int64(binary.LittleEndian.Uint64(rest))
-		if root, rest, ok = cutBytes(rest[8:], 1); !ok || n <= 0 {
+		root, rest, ok = cutBytes(rest[8:], 1)
+		if !ok || n <= 0 {
 			return ErrFormat
 		}
 		if err := t.open(root); err != nil {
@@ -96,7 +97,8 @@ func cutBytes(b []byte, size int) (elements, rest []byte, ok bool) {
 		return nil, nil, false
 	}
 	n := int(binary.LittleEndian.Uint32(b)) * size
-	if b = b[4:]; n > len(b) {
+	b = b[4:]
+	if n > len(b) {
 		return nil, nil, false
 	}
 	return b[:n:n], b[n:], true

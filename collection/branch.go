@@ -144,7 +144,8 @@ func (p *page) childAt(i, n int64) (off int, rest, count int64) {
 		size := int(p.b[3]) + int(p.b[4])
 		for off = len(p.b) - size; ; off -= size {
 			_, count, _ = p.child(off)
-			if n -= count; i >= n || off == pageHead {
+			n -= count
+			if i >= n || off == pageHead {
 				return off, i - n, count
 			}
 		}

@@ -122,7 +122,8 @@ func SortMembers(members []Member) {
 // Fill adds members with different names to an empty set that was just opened.
 func (s *Set) Fill(members []Member) {
 	for i := range members {
-		if s.Add(members[i].Name); s.members.root.has(branches) { // build it page by page instead
+		s.Add(members[i].Name)
+		if s.members.root.has(branches) { // build it page by page instead
 			_ = s.open(nil)
 			s.fill(members)
 			return

@@ -24,7 +24,8 @@ func (t *tree) many() bool { return t.n > sizes.cached && t.root.has(branches) }
 // expect finds the leaves for keys of a tree by hash. find uses them.
 func (t *tree) expect(keys [][]byte) {
 	x := &t.expected
-	if x.forget(); len(keys) < 2 || !t.many() {
+	x.forget()
+	if len(keys) < 2 || !t.many() {
 		return
 	}
 	for _, key := range keys[:min(len(keys), mostExpected)] {

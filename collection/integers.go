@@ -91,7 +91,8 @@ func (p *page) findInteger(key []byte) (off int, ok bool) {
 func packIntegers(items []item) (b []byte, ok bool) {
 	all, size := make([]int64, len(items)), 1
 	for i := range items {
-		if all[i], ok = parseInteger(items[i].key); !ok {
+		all[i], ok = parseInteger(items[i].key)
+		if !ok {
 			return nil, false
 		}
 		size = max(size, integerSize(all[i]))

@@ -45,7 +45,8 @@ func (s pageStore) ReadAll(name uint64, pages []uint64, to []Stored) {
 }
 
 func (s pageStore) Write(name, page uint64, _ uint32, b []byte) {
-	if s[[2]uint64{name, page}] = bytes.Clone(b); b == nil {
+	s[[2]uint64{name, page}] = bytes.Clone(b)
+	if b == nil {
 		delete(s, [2]uint64{name, page})
 	}
 }
@@ -130,7 +131,10 @@ func setSizes(t *testing.T, only, leaf, branch, scored int) {
 	old, most := sizes, mostInside
 	t.Cleanup(func() { sizes, mostInside = old, most })
 	mostInside, sizes.cached = 500, 2
-	sizes.only, sizes.leaf, sizes.branch, sizes.scored = only, leaf, branch, scored
+	sizes.only = only
+	sizes.leaf = leaf
+	sizes.branch = branch
+	sizes.scored = scored
 }
 
 func TestModel(t *testing.T) {
@@ -169,7 +173,8 @@ func testModel(t *rapid.T, s subject, store pageStore) {
 			r.next = next
 			x.Expect(next)
 		}
-		if s.step(r); r.chance(4) { // not always, because it makes the changes that are only noted
+		s.step(r)
+		if r.chance(4) { // not always, because it makes the changes that are only noted
 			checkPages(t, s.base())
 		}
 		if r.chance(10) {

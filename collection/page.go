@@ -87,7 +87,8 @@ func (p *page) checkLengths() bool {
 			return false
 		}
 		_, v, next := p.bounds(off)
-		if off = next; off > len(p.b) || p.has(branches) && next-v != childSize && next-v != idSize {
+		off = next
+		if off > len(p.b) || p.has(branches) && next-v != childSize && next-v != idSize {
 			return false
 		}
 	}

@@ -13,14 +13,16 @@ func TestChangedPagesAreInOrder(t *testing.T) {
 		var want, got []uint64
 		n := rapid.IntRange(0, 4*fewIDs).Draw(t, "pages")
 		for i, id := range rapid.SliceOfNDistinct(rapid.Uint64Min(1), n, n, rapid.ID).Draw(t, "numbers") {
-			if table.set(&page{id: id, dirty: i%5 > 0}); i%5 > 0 {
+			table.set(&page{id: id, dirty: i%5 > 0})
+			if i%5 > 0 {
 				want = append(want, id)
 			}
 		}
 		for _, p := range table.changed(nil) {
 			got = append(got, p.id)
 		}
-		if slices.Sort(want); !slices.Equal(got, want) {
+		slices.Sort(want)
+		if !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})

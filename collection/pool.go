@@ -10,7 +10,10 @@ type Pool struct {
 
 // Reset takes all collections back. The transaction that used them must have ended.
 func (p *Pool) Reset() {
-	p.hashes.used, p.lists.used, p.sets.used, p.sortedSets.used = 0, 0, 0, 0
+	p.hashes.used = 0
+	p.lists.used = 0
+	p.sets.used = 0
+	p.sortedSets.used = 0
 }
 
 // Full reports whether a lent collection soon has more pages than it keeps memory for.

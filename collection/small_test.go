@@ -105,7 +105,10 @@ func TestEncoding(t *testing.T) {
 		return z.Encoding()
 	}
 	tests := []struct{ name, got, want string }{
-		{"two fields", hash(func(h *Hash) { h.Set([]byte("a"), long[1:]); h.Set([]byte("b"), nil) }), "listpack"},
+		{"two fields", hash(func(h *Hash) {
+			h.Set([]byte("a"), long[1:])
+			h.Set([]byte("b"), nil)
+		}), "listpack"},
 		{"a long value", hash(func(h *Hash) { h.Set([]byte("a"), long) }), "hashtable"},
 		{"three fields, two of them deleted", hash(func(h *Hash) {
 			for _, f := range words("a b c") {
@@ -114,10 +117,24 @@ func TestEncoding(t *testing.T) {
 			h.Delete([]byte("a"))
 			h.Delete([]byte("b"))
 		}), "hashtable"},
-		{"integers", set(func(s *Set) { s.Add([]byte("1")); s.Add([]byte("2")) }), "intset"},
-		{"three integers", set(func(s *Set) { s.Add([]byte("1")); s.Add([]byte("2")); s.Add([]byte("3")) }), "hashtable"},
-		{"a word, removed", set(func(s *Set) { s.Add([]byte("1")); s.Add([]byte("a")); s.Remove([]byte("a")) }), "hashtable"},
-		{"two members", sortedSet(func(z *SortedSet) { z.Set(long[1:], 1); z.Set([]byte("b"), 2) }), "listpack"},
+		{"integers", set(func(s *Set) {
+			s.Add([]byte("1"))
+			s.Add([]byte("2"))
+		}), "intset"},
+		{"three integers", set(func(s *Set) {
+			s.Add([]byte("1"))
+			s.Add([]byte("2"))
+			s.Add([]byte("3"))
+		}), "hashtable"},
+		{"a word, removed", set(func(s *Set) {
+			s.Add([]byte("1"))
+			s.Add([]byte("a"))
+			s.Remove([]byte("a"))
+		}), "hashtable"},
+		{"two members", sortedSet(func(z *SortedSet) {
+			z.Set(long[1:], 1)
+			z.Set([]byte("b"), 2)
+		}), "listpack"},
 		{"a long member", sortedSet(func(z *SortedSet) { z.Set(long, 1) }), "skiplist"},
 	}
 	for _, x := range tests {
@@ -144,7 +161,8 @@ func TestInteger(t *testing.T) {
 	for n := 1; n <= 8; n++ {
 		for _, i := range []int64{-1 << (8*n - 1), -1, 0, 1, 1<<(8*n-1) - 1} {
 			b := make([]byte, n)
-			if putInteger(b, i); readInteger(b) != i || integerSize(i) > n {
+			putInteger(b, i)
+			if readInteger(b) != i || integerSize(i) > n {
 				t.Errorf("%d in %d bytes: got %d, size %d", i, n, readInteger(b), integerSize(i))
 			}
 		}

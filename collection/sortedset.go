@@ -40,7 +40,8 @@ func (z *SortedSet) large() bool { return z.scores.root.has(branches) }
 
 // Expect is Hash.Expect for members.
 func (z *SortedSet) Expect(members [][]byte) {
-	if z.settleMembers(); z.large() {
+	z.settleMembers()
+	if z.large() {
 		z.members.expect(members)
 	}
 }
@@ -60,7 +61,8 @@ func (z *SortedSet) Rank(member []byte) (i int64, ok bool) {
 // Score returns the score of a member.
 func (z *SortedSet) Score(member []byte) (score float64, ok bool) {
 	p, off := &z.scores.root, 0
-	if z.settleMembers(); z.large() {
+	z.settleMembers()
+	if z.large() {
 		ok = z.members.find(member)
 		p, off = z.members.at.leaf, z.members.at.off
 	} else {
@@ -128,7 +130,8 @@ func (z *SortedSet) Remove(member []byte) bool {
 
 // Delete removes n members from position i on.
 func (z *SortedSet) Delete(i, n int64) {
-	if z.settleScores(); z.large() {
+	z.settleScores()
+	if z.large() {
 		left := n
 		z.scores.walk(i, func(member, _ []byte) bool {
 			if left > 0 {

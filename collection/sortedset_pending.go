@@ -20,7 +20,8 @@ type scoreChange struct {
 func (x *pending) reset() {
 	clear(x.scores)
 	clear(x.members)
-	if x.scores, x.members, x.names = x.scores[:0], x.members[:0], x.names[:0]; cap(x.names) > maxSpare {
+	x.scores, x.members, x.names = x.scores[:0], x.members[:0], x.names[:0]
+	if cap(x.names) > maxSpare {
 		x.names = nil
 	}
 }
@@ -63,14 +64,16 @@ func (z *SortedSet) settleScores() {
 	if len(all) == 0 {
 		return
 	}
-	if t.expected.forget(); len(all) > 1 && z.large() {
+	t.expected.forget()
+	if len(all) > 1 && z.large() {
 		t.descend(len(all), func(i int, p *page) int { return p.childOfScore(all[i].Name, all[i].Score) })
 	}
 	for i, x := range all {
 		if !t.resume(i) {
 			z.seekLeaf(x.Name, x.Score)
 		}
-		if t.at.off = t.at.leaf.findScore(x.Name, x.Score); x.remove {
+		t.at.off = t.at.leaf.findScore(x.Name, x.Score)
+		if x.remove {
 			t.remove(1)
 		} else {
 			t.insert(x.Name, t.pad(x.Name, putScore(&z.buffer, x.Score)))

@@ -56,7 +56,8 @@ func OpenStream(body []byte) (s *Stream, err error) {
 	d := streamDecoder{body[tail:end]}
 	s.Last, s.MaxDeleted = d.id(StreamID{}), d.id(StreamID{})
 	s.Added, s.length, s.blocks.n = int64(d.uvarint()), int64(d.uvarint()), int64(d.uvarint())
-	if s.list, err = OpenList(body[:tail:tail]); err == nil && (s.blocks.n < 0 || s.blocks.n >= s.list.Len()) {
+	s.list, err = OpenList(body[:tail:tail])
+	if err == nil && (s.blocks.n < 0 || s.blocks.n >= s.list.Len()) {
 		err = ErrFormat
 	}
 	return s, err
@@ -139,14 +140,18 @@ func (s *Stream) Add(id StreamID, fields [][]byte) {
 		}
 	}
 	s.tail.add(id, fields)
-	s.Last, s.Added, s.length, s.changed = id, s.Added+1, s.length+1, true
+	s.Last = id
+	s.Added = s.Added + 1
+	s.length = s.length + 1
+	s.changed = true
 }
 
 // Settle stores the last block in the list, if Add has changed it. Encoding the stream does this, too.
 func (s *Stream) Settle() {
 	if x := s.tail; x != nil {
 		at := s.blocks.n
-		if s.tail = nil; !x.fresh {
+		s.tail = nil
+		if !x.fresh {
 			at--
 		}
 		if len(x.added) > 0 {

@@ -46,7 +46,8 @@ func (s *Stream) checkBlocks() error {
 		n := int64(0)
 		for d := (streamDecoder{x.entries}); len(d.rest) > 0; n++ {
 			var id StreamID
-			if id, fields = x.next(&d, fields[:0]); id.Compare(last) <= 0 || id.Compare(first) < 0 || id.Compare(x.last) > 0 {
+			id, fields = x.next(&d, fields[:0])
+			if id.Compare(last) <= 0 || id.Compare(first) < 0 || id.Compare(x.last) > 0 {
 				return fmt.Errorf("the entry %s is out of order", id.Append(nil))
 			}
 			last = id

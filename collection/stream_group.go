@@ -49,7 +49,8 @@ func (s *Stream) Groups() []*Group {
 		g := s.newGroup(d.item(), d.id(StreamID{}), int64(d.uvarint())-1)
 		for _, x := range []*pendingParts{&g.byID, &g.byConsumer} {
 			x.n = int64(d.uvarint())
-			if parts -= x.n; x.n < 0 || parts < 0 {
+			parts -= x.n
+			if x.n < 0 || parts < 0 {
 				panic(ErrFormat)
 			}
 		}

@@ -81,7 +81,8 @@ func (m *groupModel) check(*rapid.T) {
 	for _, c := range g.Consumers() {
 		var got []StreamID
 		for p := range g.Of(c, start) {
-			if got = append(got, p.ID); m.pending[p.ID] != (modelPending{string(p.Consumer.Name), p.Time, p.Count}) {
+			got = append(got, p.ID)
+			if m.pending[p.ID] != (modelPending{string(p.Consumer.Name), p.Time, p.Count}) {
 				m.t.Fatalf("%+v, want %+v", p, m.pending[p.ID])
 			}
 		}

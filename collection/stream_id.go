@@ -21,7 +21,8 @@ func (id StreamID) Compare(other StreamID) int {
 
 // Next returns the ID that follows. After the greatest one comes 0-0.
 func (id StreamID) Next() StreamID {
-	if id.Seq++; id.Seq == 0 {
+	id.Seq++
+	if id.Seq == 0 {
 		id.Ms++
 	}
 	return id

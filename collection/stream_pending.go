@@ -95,10 +95,12 @@ func (x *pendingParts) seek(at spot) (i int, found bool) {
 	if x.index < 0 || at.compare(x.from) < 0 || !x.last && at.compare(x.until) >= 0 {
 		x.flush()
 		x.index = max(x.search(at), 0)
-		if x.from = (spot{}); x.index > 0 {
+		x.from = (spot{})
+		if x.index > 0 {
 			x.from = x.first(x.index)
 		}
-		if x.last = x.index+1 >= x.n; !x.last {
+		x.last = x.index+1 >= x.n
+		if !x.last {
 			x.until = x.first(x.index + 1)
 		}
 		if x.index < x.n {
@@ -152,7 +154,8 @@ func (x *pendingParts) next(from spot) (p Pending, ok bool) {
 		if first.compare(from) < 0 { // the parts are not in order
 			panic(ErrFormat)
 		}
-		if i, ok = x.seek(first); !ok {
+		i, ok = x.seek(first)
+		if !ok {
 			panic(ErrFormat)
 		}
 	}

@@ -187,7 +187,8 @@ func (t *tree) randomLeaf() {
 			weight *= float64(p.len())
 			return p.offset(rand.IntN(p.len()))
 		})
-		if weight *= float64(at.leaf.len()); rand.Float64()*best < weight {
+		weight *= float64(at.leaf.len())
+		if rand.Float64()*best < weight {
 			t.at, at, best = at, t.at, weight
 		}
 	}
@@ -239,7 +240,8 @@ func (t *tree) remove(n int64) (removed int64) {
 	if t.at.off == len(leaf.b) {
 		panic(ErrFormat) // the trees of a damaged sorted set differ
 	}
-	if removed = n; n > 1 {
+	removed = n
+	if n > 1 {
 		removed = min(n, int64(leaf.len()-leaf.index(t.at.off)))
 	}
 	t.count(-removed)

@@ -65,7 +65,8 @@ func (t *tree) split(w where) {
 		if len(parts) == 1 {
 			return
 		}
-		if t.expected.forget(); p == &t.root {
+		t.expected.forget()
+		if p == &t.root {
 			t.grow(parts)
 			return
 		}

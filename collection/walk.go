@@ -85,7 +85,8 @@ func (t *tree) scan(cursor uint64, count int64, f func(key, value []byte)) (next
 			}
 			at.off = next
 		}
-		if cursor = at.nextHash(); cursor == 0 || count <= 0 {
+		cursor = at.nextHash()
+		if cursor == 0 || count <= 0 {
 			return cursor
 		}
 	}

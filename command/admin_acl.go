@@ -138,7 +138,8 @@ func (c *call) replyDenial(d denial) {
 func cmdACLGenPass(c *call) {
 	bits := int64(256)
 	if len(c.args) == 3 {
-		if bits = c.intArg(2); bits <= 0 || bits > 4096 {
+		bits = c.intArg(2)
+		if bits <= 0 || bits > 4096 {
 			c.fail("ERR ACL GENPASS argument must be the number of bits for the output password, " +
 				"a positive number up to 4096")
 		}

@@ -37,7 +37,10 @@ type hint struct {
 // Ahead implements resp.Worker.
 func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 	a := &w.ahead
-	a.hints, a.next, a.ready, a.cmds = a.hints[:0], 0, 0, cmds
+	a.hints = a.hints[:0]
+	a.next = 0
+	a.ready = 0
+	a.cmds = cmds
 	if len(cmds) == 1 {
 		return
 	}
@@ -59,7 +62,10 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		name, last := args[r.first], &a.hints[max(i-1, 0)].key
 		h.mode, h.joins, h.repeats = r.mode(args), r.has(joins), last.Name != nil && bytes.Equal(name, last.Name)
 		if h.repeats {
-			h.key.Slot, h.key.Space, h.key.Hash, h.key.Name = last.Slot, last.Space, last.Hash, name
+			h.key.Slot = last.Slot
+			h.key.Space = last.Space
+			h.key.Hash = last.Hash
+			h.key.Name = name
 		} else {
 			replica.SetKey(&h.key, database, name)
 		}

@@ -137,7 +137,8 @@ func (c *call) option(i int, known []any) int {
 			}
 			continue
 		}
-		if k++; c.is(i, word) {
+		k++
+		if c.is(i, word) {
 			return c.optionValue(i+1, known[k])
 		}
 	}

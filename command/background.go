@@ -119,7 +119,10 @@ func (c *call) runJob(small bool, job job) {
 		c.exec.runInBackground(job)
 		return
 	}
-	later, srv, name, tls := c.s.Later(true), c.srv, c.row.full, c.s.TLS()
+	later := c.s.Later(true)
+	srv := c.srv
+	name := c.row.full
+	tls := c.s.TLS()
 	srv.background.start(func() {
 		defer later.Done()
 		w := later.Writer()

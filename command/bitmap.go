@@ -84,7 +84,8 @@ func cmdSetBit(c *call) {
 	was := bitAt(old, at)
 	if i := int(at >> 3); was != byte(bit) || i >= len(old) {
 		part := c.scratch(1)
-		if part[0] = 0; i < len(old) {
+		part[0] = 0
+		if i < len(old) {
 			part[0] = old[i]
 		}
 		part[0] ^= (was ^ byte(bit)) << (7 - at&7)

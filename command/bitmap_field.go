@@ -14,7 +14,8 @@ func cmdBitField(c *call) {
 	for i := range ops {
 		op := &ops[i]
 		end := int((op.at+int64(op.bits)-1)>>3) + 1
-		if from, to = min(from, int(op.at>>3)), max(to, end); op.kind != fieldGet {
+		from, to = min(from, int(op.at>>3)), max(to, end)
+		if op.kind != fieldGet {
 			size = max(size, end)
 		}
 	}

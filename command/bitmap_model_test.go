@@ -95,7 +95,8 @@ func TestBitOpAgainstModel(t *testing.T) {
 				want[i] = of(dst[i], b)
 			}
 			got := bytes.Clone(dst)
-			if op.combine(got, src); !bytes.Equal(got, want) {
+			op.combine(got, src)
+			if !bytes.Equal(got, want) {
 				t.Fatalf("operation %d: got %x, want %x", op, got, want)
 			}
 		}

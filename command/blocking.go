@@ -135,7 +135,10 @@ func (c *call) repeatable(f waitFor) *repeated {
 	}
 	x.waitFor.args = nil
 	x.call.w, x.call.txn, x.call.key = nil, nil, engine.Key{}
-	x.call.keys, x.call.pos, x.call.opened, x.call.versions = nil, nil, nil, nil
+	x.call.keys = nil
+	x.call.pos = nil
+	x.call.opened = nil
+	x.call.versions = nil
 	x.proto = c.w.Proto()
 	return x
 }

@@ -125,7 +125,8 @@ func (w *waits) join(x *waiting) {
 func (w *waits) queueAt(at place) *queue {
 	q := w.queues[at]
 	if q == nil {
-		if q = (&queue{at: at}); w.queues == nil {
+		q = (&queue{at: at})
+		if w.queues == nil {
 			w.queues = map[place]*queue{}
 		}
 		w.queues[at] = q
@@ -331,7 +332,8 @@ func (w *waits) census() (timed, keys, untilGone int) {
 		if x.later == nil {
 			continue
 		}
-		if timed += bit(x.timer != nil); x.again == nil {
+		timed += bit(x.timer != nil)
+		if x.again == nil {
 			continue
 		}
 		for _, t := range x.again.in {

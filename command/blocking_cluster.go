@@ -48,7 +48,8 @@ func (w *waits) unwatch(places []place, node ring.ID) (watched []place) {
 	for _, at := range places {
 		if q := w.queues[at]; q != nil {
 			before := len(q.watchers)
-			if q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.node == node }); len(q.watchers) < before {
+			q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.node == node })
+			if len(q.watchers) < before {
 				watched = append(watched, at)
 				w.release(q)
 			}
@@ -169,7 +170,8 @@ func (k *waker) startInCluster() {
 // decideInCluster follows a run of the command. The client cannot be taken yet, because the run may not count. But its
 // time cannot be up meanwhile: see waits.end.
 func (k *waker) decideInCluster(t *replica.Txn) {
-	if k.late = !k.idle && !k.srv.waits.has(k.x.waiting); k.idle || k.late {
+	k.late = !k.idle && !k.srv.waits.has(k.x.waiting)
+	if k.idle || k.late {
 		t.Abandon()
 	}
 	if k.late {

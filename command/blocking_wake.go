@@ -156,7 +156,8 @@ func (w *waits) placesIn(databases ...uint8) (places []place) {
 // run runs commands until nothing is left to do, or until one has to wait for a disk.
 func (k *waker) run() {
 	for k.next() {
-		if k.prepare(); k.srv.coordinator != nil {
+		k.prepare()
+		if k.srv.coordinator != nil {
 			k.startInCluster()
 			return
 		}
@@ -242,9 +243,13 @@ func (k *waker) prepare() {
 		k.out = resp.NewWriter(a.proto, nil)
 	}
 	*c = a.call
-	c.w, c.txn, c.woken, c.wall = k.out, &k.txn, &k.woken, time.Now()
+	c.w = k.out
+	c.txn = &k.txn
+	c.woken = &k.woken
+	c.wall = time.Now()
 	c.now = k.srv.store.Now(c.wall)
-	if c.events = nil; k.srv.Settings().Events != "" {
+	c.events = nil
+	if k.srv.Settings().Events != "" {
 		c.events = &k.events
 	}
 	k.woken, k.won, k.late = woken{key: -1, kind: k.at.kind, gone: a.gone}, false, false
@@ -256,7 +261,8 @@ func (k *waker) prepare() {
 			k.key = i
 		}
 	}
-	if c.own(c.touches(c.row)); c.tracks {
+	c.own(c.touches(c.row))
+	if c.tracks {
 		c.track(c.row, c.keys)
 	}
 }
@@ -266,7 +272,8 @@ func (k *waker) prepare() {
 func (k *waker) Decide(t *replica.Txn) {
 	c := &k.call
 	defer c.orderEvents(t)
-	if c.decideWoken(t); t.Again() && t.Err() == nil {
+	c.decideWoken(t)
+	if t.Again() && t.Err() == nil {
 		return // this run does not count
 	}
 	if k.srv.coordinator != nil {
@@ -294,12 +301,18 @@ func (c *call) decideWoken(t *replica.Txn) {
 	c.w.Truncate(0)
 	k.idle, c.failed = false, false
 	if c.exists(k.key) && t.Type(c.keys[k.key]) == k.kind {
-		if err := c.srv.guarded(c.row.full, func() error { c.decide(t); return nil }); err != nil {
+		if err := c.srv.guarded(c.row.full, func() error {
+			c.decide(t)
+			return nil
+		}); err != nil {
 			t.Abandon()
 			c.failInstead(0, storeError(err))
 		}
-	} else if k.idle = k.gone == ""; !k.idle {
-		c.fail(k.gone)
+	} else {
+		k.idle = k.gone == ""
+		if !k.idle {
+			c.fail(k.gone)
+		}
 	}
 }
 

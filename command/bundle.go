@@ -53,7 +53,8 @@ func (w *worker) gather(c *call) {
 	if !c.cl.unrestricted() {
 		a.stopAtDenied(c.cl.user())
 	}
-	if b.members, b.words, b.loose = b.members[:0], b.words[:0], notLoose; inOneSlot {
+	b.members, b.words, b.loose = b.members[:0], b.words[:0], notLoose
+	if inOneSlot {
 		w.gatherInSlot(c)
 	} else {
 		w.gatherLoose(c)
@@ -71,7 +72,8 @@ func (w *worker) gatherInSlot(c *call) {
 	most, size := maxReplyBytes/c.cl.inflight.expectedReply(), 0
 	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
 		h, args := &a.hints[i], a.cmds[i]
-		if size += wordBytes(args); !h.bundles() || h.key.Slot != c.key.Slot || size > maxArgBytes ||
+		size += wordBytes(args)
+		if !h.bundles() || h.key.Slot != c.key.Slot || size > maxArgBytes ||
 			len(b.words)+len(args) > mostWords || h.row.has(denyoom) != c.row.has(denyoom) {
 			break
 		}
@@ -123,7 +125,13 @@ func (b *bundle) next(c *call, i int) *member {
 func (b *bundle) decide(c *call, t *replica.Txn) {
 	row, args := c.row, c.args
 	b.keys = c.keys
-	defer func() { c.row, c.args, c.keys, c.failed, c.joined = row, args, b.keys, false, false }()
+	defer func() {
+		c.row = row
+		c.args = args
+		c.keys = b.keys
+		c.failed = false
+		c.joined = false
+	}()
 	if t.Logged() {
 		c.followTime(t)
 		if b.together(c, t) || t.Again() {
@@ -137,7 +145,10 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 		m := b.next(c, i)
 		c.failed, c.hits, c.misses = false, 0, 0
 		c.decide(t)
-		m.end, m.failed, m.hits, m.misses = c.w.Len(), c.failed, c.hits, c.misses
+		m.end = c.w.Len()
+		m.failed = c.failed
+		m.hits = c.hits
+		m.misses = c.misses
 	}
 }
 
@@ -157,7 +168,8 @@ func (b *bundle) together(c *call, t *replica.Txn) (ok bool) {
 		if inRow%prefetchKeys == 1 && len(c.opened) > 0 {
 			b.expect(c, i)
 		}
-		if c.failed = c.failed || t.Corrupt(b.keys[i]); !c.failed {
+		c.failed = c.failed || t.Corrupt(b.keys[i])
+		if !c.failed {
 			c.handle()
 		}
 		m.end, m.failed = c.w.Len(), false
@@ -201,7 +213,8 @@ func (b *bundle) fail(w *resp.Writer) {
 
 // executed records the members after the end of the transaction.
 func (b *bundle) executed(c *call, took time.Duration) {
-	if b.keys = c.keys; c.failed {
+	b.keys = c.keys
+	if c.failed {
 		b.fail(c.w)
 	}
 	mark := 0
@@ -233,7 +246,8 @@ func (b *bundle) read(s *Server, database uint8, l *letter) {
 		if len(args) == 0 || len(args) != len(last) || !bytes.Equal(args[0], last[0]) { // usually it is the same, and so is the key
 			r = s.rowOf(args)
 		}
-		if last = args; r == nil || !r.oneKey() || !r.has(joins) {
+		last = args
+		if r == nil || !r.oneKey() || !r.has(joins) {
 			l.bad = true
 			continue
 		}

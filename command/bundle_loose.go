@@ -93,7 +93,8 @@ func (w *worker) gatherLoose(c *call) {
 	for i := a.next - 1; i < len(a.hints) && len(b.members) < most; i++ {
 		h := &a.hints[i]
 		here := c.view == nil || c.view.advertised(h.key.Slot) || b.loose != exactWrite && c.view.serves(h.key.Slot)
-		if size += wordBytes(a.cmds[i]); h.loose != b.loose || !h.joins || size > maxArgBytes || !here ||
+		size += wordBytes(a.cmds[i])
+		if h.loose != b.loose || !h.joins || size > maxArgBytes || !here ||
 			h.row.has(noTouch) != c.row.has(noTouch) || h.row.has(denyoom) && !c.row.has(denyoom) ||
 			f.conflicts(h.key.Hash, after, false, false) {
 			break
@@ -109,7 +110,10 @@ func (x *started) Len() int { return len(x.bundle.members) }
 func (x *started) Prepare(i int) (*replica.Txn, replica.Step) {
 	b, w := x.bundle, x.call.wk
 	m, c := &b.members[i], &w.call
-	c.row, c.args, c.keys, c.bundle = m.row, b.words[m.from:m.to], append(c.keys[:0], 0), nil
+	c.row = m.row
+	c.args = b.words[m.from:m.to]
+	c.keys = append(c.keys[:0], 0)
+	c.bundle = nil
 	c.w, c.txn, c.from = x.call.w, w.txn, x.call.w.Len()
 	k := b.keyOf(i, c.database)
 	c.txn.ResetFor(&k, w.srv.store, replica.Write, c.now, (*memberStep)(c))
@@ -125,7 +129,8 @@ func (x *started) Tried(i int, ok bool) {
 	} else if len(c.txn.Marked()) > 0 { // clients have begun to wait after unobserved has looked
 		x.parts.wake = append(x.parts.wake, c.srv.waits.placesOf(c.txn)...)
 	}
-	if m.end, m.failed, m.idle = c.w.Len(), c.failed, c.txn.Changes() == 0; i == x.Len()-1 {
+	m.end, m.failed, m.idle = c.w.Len(), c.failed, c.txn.Changes() == 0
+	if i == x.Len()-1 {
 		c.txn.Trim()
 	}
 }
@@ -159,14 +164,21 @@ func (x *started) Part(i int) *coordinator.Call {
 	b, p := x.bundle, &started{txn: new(replica.Txn), whole: x, member: i}
 	m, c := &b.members[i], &p.call
 	*c = x.call
-	c.row, c.args, c.keys, c.bundle, c.txn = m.row, b.words[m.from:m.to], p.few.keys[:], nil, p.txn
+	c.row = m.row
+	c.args = b.words[m.from:m.to]
+	c.keys = p.few.keys[:]
+	c.bundle = nil
+	c.txn = p.txn
 	c.opened, c.events, c.failed = nil, nil, false
 	from, written := &x.request, x.request.Written
 	if len(x.shares) == 0 {
 		c.w = resp.NewWriter(c.w.Proto(), nil)
 		x.parts.add(p)
-	} else if x.handOver(i, p); written != nil {
-		written = c.cl.written
+	} else {
+		x.handOver(i, p)
+		if written != nil {
+			written = c.cl.written
+		}
 	}
 	k := b.keyOf(i, c.database)
 	k.Name = c.args[c.row.first]
@@ -216,10 +228,15 @@ func (x *started) takeParts() {
 	for i := range b.members {
 		m := &b.members[i]
 		reply := replies[min(from, len(replies)):min(m.end, len(replies))]
-		if from = m.end; len(parts) > 0 && parts[0].member == i {
+		from = m.end
+		if len(parts) > 0 && parts[0].member == i {
 			p := &parts[0].call
 			c.wk.ended(p, 0)
-			reply, m.failed, m.hits, m.misses, parts = p.w.Bytes(), p.failed, p.hits, p.misses, parts[1:]
+			reply = p.w.Bytes()
+			m.failed = p.failed
+			m.hits = p.hits
+			m.misses = p.misses
+			parts = parts[1:]
 		}
 		c.w.Raw(reply)
 		m.end = c.w.Len()

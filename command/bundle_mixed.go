@@ -189,7 +189,10 @@ func (m *mixer) start(loose looseKind, meets func(*share) bool) {
 // startMixed starts a mixed bundle. w is the worker of its first member.
 func (w *worker) startMixed(shares []*share, loose looseKind) {
 	first, b := shares[0], &w.bundle
-	b.members, b.words, b.loose, b.touch = b.members[:0], b.words[:0], loose, first.terms.touch
+	b.members = b.members[:0]
+	b.words = b.words[:0]
+	b.loose = loose
+	b.touch = first.terms.touch
 	for _, s := range shares {
 		b.add(s.row, s.args, &s.key)
 	}
@@ -219,15 +222,25 @@ func (w *worker) startMixed(shares []*share, loose looseKind) {
 // call makes the call of the share's worker that of the share.
 func (s *share) call() *call {
 	c := s.wk.newCall(s.cl, s.args)
-	c.row, c.w, c.wall, c.database = s.row, s.later.Writer(), s.wall, s.terms.database
+	c.row = s.row
+	c.w = s.later.Writer()
+	c.wall = s.wall
+	c.database = s.terms.database
 	return c
 }
 
 // handOver makes the part of member i a command of that member's client.
 func (x *started) handOver(i int, p *started) {
 	s, c := x.shares[i], &p.call
-	c.s, c.cl, c.wk, c.args, c.w = s.cl.s, s.cl, s.wk, s.args, s.later.Writer()
-	p.whole, p.later, p.ended, p.startedAt = nil, s.later, p.finish, x.startedAt
+	c.s = s.cl.s
+	c.cl = s.cl
+	c.wk = s.wk
+	c.args = s.args
+	c.w = s.later.Writer()
+	p.whole = nil
+	p.later = s.later
+	p.ended = p.finish
+	p.startedAt = x.startedAt
 	s.part, x.shares[i] = p, nil
 	c.srv.inFlight.Add(1)
 }
@@ -255,11 +268,17 @@ func (x *started) leaveMixed() {
 			continue
 		}
 		m := &b.members[i]
-		s.err, s.pos, s.took, s.failed, s.hits, s.misses = t.Err(), t.Pos(), took, m.failed, m.hits, m.misses
+		s.err = t.Err()
+		s.pos = t.Pos()
+		s.took = took
+		s.failed = m.failed
+		s.hits = m.hits
+		s.misses = m.misses
 		if s.err == nil {
 			s.later.Writer().Raw(c.w.Bytes()[b.startOf(i):m.end])
 		}
-		if s.waited = x.request.Waited; s.err == nil && !m.failed && !m.idle {
+		s.waited = x.request.Waited
+		if s.err == nil && !m.failed && !m.idle {
 			s.cl.written.Follow(x.request.Written, s.key.Slot)
 		}
 		if i == 0 {
@@ -275,7 +294,8 @@ func (s *share) finish() bool {
 	if f.queued || s.part != nil || s.waited {
 		f.unshared = unsharedCommands
 	}
-	if w.begin(); s.part != nil {
+	w.begin()
+	if s.part != nil {
 		s.part.finish()
 	} else {
 		c := s.call()
@@ -289,7 +309,11 @@ func (s *share) finish() bool {
 	if s.bundle != nil {
 		w.free(s.bundle)
 	}
-	if s.part, s.bundle, s.later, s.err = nil, nil, nil, nil; cap(s.buf) > keepShared {
+	s.part = nil
+	s.bundle = nil
+	s.later = nil
+	s.err = nil
+	if cap(s.buf) > keepShared {
 		s.buf, s.args, s.key.Name = nil, nil, nil
 	}
 	f.shares = false

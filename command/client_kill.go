@@ -64,12 +64,14 @@ func (c *call) killFilter() (f killFilter) {
 		"ADDR", func(i int) { f.addr = addressArg(c.args[i]) },
 		"LADDR", func(i int) { f.laddr = addressArg(c.args[i]) },
 		"USER", func(i int) {
-			if f.account = c.srv.users.Get(string(c.args[i])); f.account == nil {
+			f.account = c.srv.users.Get(string(c.args[i]))
+			if f.account == nil {
 				c.fail("ERR No such user '" + clean(c.args[i]) + "'")
 			}
 		},
 		"SKIPME", func(i int) {
-			if f.spare = c.cl; c.choice(i, errSyntax, "YES", "NO") == 1 {
+			f.spare = c.cl
+			if c.choice(i, errSyntax, "YES", "NO") == 1 {
 				f.spare = nil
 			}
 		},

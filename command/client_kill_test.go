@@ -95,7 +95,10 @@ func TestClientKill(t *testing.T) {
 // behind.
 func TestClientKillLeavesNothing(t *testing.T) {
 	n := startNode(t)
-	a, b, m, w := n.dial(), n.dial(), n.dial(), n.dial()
+	a := n.dial()
+	b := n.dial()
+	m := n.dial()
+	w := n.dial()
 	b.do("SUBSCRIBE x")
 	m.do("MONITOR")
 	a.do("CLIENT PAUSE 100000 WRITE")

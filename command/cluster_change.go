@@ -93,7 +93,8 @@ func (c *call) change(do func(context.Context) error) {
 
 // force parses the optional word FORCE at position i.
 func (c *call) force(i int) (force bool) {
-	if c.options(i, "FORCE", &force); len(c.args) > i+1 {
+	c.options(i, "FORCE", &force)
+	if len(c.args) > i+1 {
 		c.fail(errSyntax)
 	}
 	return force

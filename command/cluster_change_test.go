@@ -69,7 +69,10 @@ func TestChangesAreOneAtATime(t *testing.T) {
 	one.send("CLUSTER", "JOIN", "h:1")
 	one.send("PING")
 	asked := ""
-	eventually(t, "the first is asked for", func() bool { asked += f.takeCalls(); return asked == "join h:1 false" })
+	eventually(t, "the first is asked for", func() bool {
+		asked += f.takeCalls()
+		return asked == "join h:1 false"
+	})
 	two.send("CLUSTER", "LEAVE")
 	n.play([]adminCase{{"ping", "+PONG\r\n", ""}, {"set bar 1", "+OK\r\n", ""}})
 	if got := f.takeCalls(); got != "" {

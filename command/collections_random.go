@@ -13,7 +13,8 @@ func (c *call) randomCount(word string) (count int64, both bool) {
 		return 0, false
 	}
 	count = c.countArg(2)
-	if both = len(c.args) == 4 && c.is(3, word); len(c.args) > 3 && !both {
+	both = len(c.args) == 4 && c.is(3, word)
+	if len(c.args) > 3 && !both {
 		c.fail(errSyntax)
 	}
 	if both && (count > math.MaxInt64/2 || count < -math.MaxInt64/2) {
@@ -77,7 +78,8 @@ func randomItems(size, count int64, all iter.Seq2[[]byte, []byte], pick func() (
 			left := size
 			for key, value := range all {
 				if rand.Int64N(left) < n {
-					if n--; !yield(key, value) {
+					n--
+					if !yield(key, value) {
 						return
 					}
 				}
@@ -89,7 +91,8 @@ func randomItems(size, count int64, all iter.Seq2[[]byte, []byte], pick func() (
 				if taken[string(key)] {
 					continue
 				}
-				if taken[string(key)] = true; !yield(key, value) {
+				taken[string(key)] = true
+				if !yield(key, value) {
 					return
 				}
 			}
@@ -122,7 +125,8 @@ func randomPositions(size, count int64) iter.Seq[int64] {
 				i = rand.Int64N(size)
 			} else if n < size {
 				last := size - n + k
-				if i = rand.Int64N(last + 1); taken[i] {
+				i = rand.Int64N(last + 1)
+				if taken[i] {
 					i = last
 				}
 				taken[i] = true

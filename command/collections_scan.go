@@ -23,7 +23,8 @@ func (c *call) scanItems(cursor uint64, scan func(cursor uint64, count int64, ad
 	count, next, parts := int64(10), uint64(0), 0
 	if c.exists(0) { // without a key, Redis does not look at the options
 		c.options(3, "MATCH", &pattern, "COUNT", func(i int) {
-			if count = c.intArg(i); count < 1 {
+			count = c.intArg(i)
+			if count < 1 {
 				c.fail(errSyntax)
 			}
 		})

@@ -89,7 +89,8 @@ func (x *combination) inter() (found []collection.Member) {
 	size := min(first.Len(), x.limit)
 	next := make([]collection.Member, 0, size)
 	for name, score := range first.Scores() {
-		if next = append(next, collection.Member{Name: name, Score: orZero(score * first.weight)}); int64(len(next)) < size {
+		next = append(next, collection.Member{Name: name, Score: orZero(score * first.weight)})
+		if int64(len(next)) < size {
 			continue
 		}
 		found = append(found, x.common(next)...)

@@ -36,7 +36,10 @@ func TestCombine(t *testing.T) {
 		}
 		inter, diff := map[string]float64{}, map[string]float64{}
 		for name, score := range maps[0] {
-			has := func(m map[string]float64) bool { _, ok := m[name]; return ok }
+			has := func(m map[string]float64) bool {
+				_, ok := m[name]
+				return ok
+			}
 			if !slices.ContainsFunc(maps[1:], has) {
 				diff[name] = score
 			}

@@ -187,7 +187,8 @@ func cmdSwapDB(c *call) {
 			return err
 		}
 		srv.InvalidateAll()
-		if err = store.Commit(pos); err != nil {
+		err = store.Commit(pos)
+		if err != nil {
 			return srv.inDoubt(err)
 		}
 		wake()
@@ -215,7 +216,8 @@ func (s *Server) touchWatched(a, b uint8) error {
 			t.Key(replica.KeyIn(a, []byte(name)))
 			t.Key(replica.KeyIn(b, []byte(name)))
 		}
-		if s.store.Do(&t); t.Err() != nil {
+		s.store.Do(&t)
+		if t.Err() != nil {
 			return t.Err()
 		}
 		if found {

@@ -118,7 +118,10 @@ func cmdDebugSleep(c *call) {
 		c.exec.sleep(d)
 		return
 	}
-	srv, row, entry, began := c.srv, c.row, slowEntryOf(c), time.Now()
+	srv := c.srv
+	row := c.row
+	entry := slowEntryOf(c)
+	began := time.Now()
 	reply := c.s.Later(true)
 	time.AfterFunc(d, func() {
 		srv.slow(entry, row, time.Since(began))

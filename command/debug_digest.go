@@ -150,7 +150,8 @@ func (x *digester) digestsOf(database uint8, names []string) (indexes []int, err
 		for _, name := range names {
 			indexes = append(indexes, t.Key(replica.KeyIn(database, []byte(name))))
 		}
-		if store.Do(&t); t.Err() != nil || x.err != nil {
+		store.Do(&t)
+		if t.Err() != nil || x.err != nil {
 			return nil, cmp.Or(t.Err(), x.err)
 		}
 		for i, d := range found {
@@ -226,7 +227,8 @@ func (s *Server) digestDatabase(all *digest, d uint8) error {
 		if err != nil {
 			return err
 		}
-		if _, err = x.digestsOf(d, names); err != nil {
+		_, err = x.digestsOf(d, names)
+		if err != nil {
 			return err
 		}
 		for i := range x.keys {

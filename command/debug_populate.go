@@ -49,7 +49,8 @@ func cmdDebugPopulate(c *call) {
 				t.Key(replica.KeyIn(database, fmt.Appendf(nil, "%s:%d", prefix, i)))
 				p.values = append(p.values, fmt.Appendf(nil, "value:%d", i))
 			}
-			if srv.store.Do(&t); t.Err() != nil {
+			srv.store.Do(&t)
+			if t.Err() != nil {
 				return t.Err()
 			}
 			srv.store.Changed(int64(t.Changes()))

@@ -24,8 +24,14 @@ func protocolValues() []protocolValue {
 		{"double", func(w *resp.Writer) { w.Double(3.141) }},
 		{"bignum", func(w *resp.Writer) { w.BigNumber("1234567999999999999999999999999999999") }},
 		{"null", (*resp.Writer).Null},
-		{"array", func(w *resp.Writer) { w.Array(3); numbers(w) }},
-		{"set", func(w *resp.Writer) { w.Set(3); numbers(w) }},
+		{"array", func(w *resp.Writer) {
+			w.Array(3)
+			numbers(w)
+		}},
+		{"set", func(w *resp.Writer) {
+			w.Set(3)
+			numbers(w)
+		}},
 		{"map", func(w *resp.Writer) {
 			w.Map(3)
 			for i := range int64(3) {

@@ -68,7 +68,8 @@ func (p *syntaxParser) syntax() ([]argument, error) {
 		if err != nil {
 			return nil, err
 		}
-		if args = append(args, a); !p.accept(" ") {
+		args = append(args, a)
+		if !p.accept(" ") {
 			return args, nil
 		}
 	}
@@ -161,7 +162,8 @@ func (p *syntaxParser) value(name string) (argument, error) {
 		a.args, err = p.choices()
 	case p.accept("{"):
 		a.kind = "block"
-		if a.args, err = p.syntax(); err == nil && !p.accept("}") {
+		a.args, err = p.syntax()
+		if err == nil && !p.accept("}") {
 			err = p.fault("} is missing")
 		}
 	}
@@ -204,7 +206,8 @@ func (a *argument) usage() string {
 		for i := range a.args {
 			words[i] = a.args[i].usage()
 		}
-		if s = strings.Join(words, "|"); !a.optional || a.token != "" {
+		s = strings.Join(words, "|")
+		if !a.optional || a.token != "" {
 			s = "(" + s + ")"
 		}
 	case "block":

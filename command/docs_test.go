@@ -116,13 +116,16 @@ func genArgument(t *rapid.T, depth int) (argument, string) {
 			text += "{" + inner + "}"
 		}
 	}
-	if a.multiple = rapid.Bool().Draw(t, "multiple"); a.multiple {
+	a.multiple = rapid.Bool().Draw(t, "multiple")
+	if a.multiple {
 		text += "..."
-		if a.multipleToken = a.token != "" && rapid.Bool().Draw(t, "with its token"); a.multipleToken {
+		a.multipleToken = a.token != "" && rapid.Bool().Draw(t, "with its token")
+		if a.multipleToken {
 			text += "+"
 		}
 	}
-	if a.optional = rapid.Bool().Draw(t, "optional"); a.optional {
+	a.optional = rapid.Bool().Draw(t, "optional")
+	if a.optional {
 		text = "[" + text + "]"
 	}
 	return a, text

@@ -108,7 +108,8 @@ func (e *evictor) suspends(c *call) bool {
 	if s.coordinator == nil && e.run(false) {
 		return false
 	}
-	if e.wakeUp(); e.stuck.Load() || !e.farAbove() {
+	e.wakeUp()
+	if e.stuck.Load() || !e.farAbove() {
 		return false
 	}
 	e.writers.begin(pauseWrites, evictEvery)
@@ -151,7 +152,8 @@ func (e *evictor) run(wait bool) bool {
 		if !done {
 			return false
 		}
-		if left--; removed > 0 {
+		left--
+		if removed > 0 {
 			left = attempts
 			e.stuck.Store(false)
 		}
@@ -210,7 +212,8 @@ func (e *evictor) remove(wait bool) (removed int, more, done bool) {
 
 func (e *evictor) candidate(k engine.Key, u eviction.Use, expireAt, now int64) eviction.Candidate {
 	c := eviction.Candidate{Database: k.Space, Name: k.Name, Use: u, Score: e.policy.Score(u, expireAt, now)}
-	if c.Expired = expireAt != 0 && expireAt <= now; c.Expired {
+	c.Expired = expireAt != 0 && expireAt <= now
+	if c.Expired {
 		c.Score = math.MaxUint64
 	}
 	return c
@@ -226,7 +229,10 @@ func (e *evictor) nextVictim(i int, now int64) *victim {
 		e.victims = append(e.victims, &victim{e: e})
 	}
 	v := e.victims[i]
-	v.Candidate, v.removes, v.frees, v.notice = c, false, false, nil
+	v.Candidate = c
+	v.removes = false
+	v.frees = false
+	v.notice = nil
 	v.txn.Reset(e.srv.store, replica.MetaOnly, now, v)
 	v.txn.Key(replica.KeyIn(c.Database, c.Name))
 	return v
@@ -247,19 +253,22 @@ type victim struct {
 func (v *victim) Decide(t *replica.Txn) {
 	p, s := &v.e.policy, v.e.srv
 	if v.Expired { // it has no value, so this is no eviction
-		if v.frees = !t.Exists(0); v.frees {
+		v.frees = !t.Exists(0)
+		if v.frees {
 			t.Delete(0)
 		}
 		return
 	}
 	unused := !p.ByUse() || t.Replicated() || t.UseOf(0) == v.Use
-	if v.removes = t.Exists(0) && unused && (!p.Volatile || t.ExpireAt(0) != 0); !v.removes {
+	v.removes = t.Exists(0) && unused && (!p.Volatile || t.ExpireAt(0) != 0)
+	if !v.removes {
 		return
 	}
 	if t.Type(0) == record.Stream {
 		t.Mark(0) // see call.replaced
 	}
-	if t.Delete(0); v.notice == nil && s.publishes('e') {
+	t.Delete(0)
+	if v.notice == nil && s.publishes('e') {
 		v.notice = new(notice)
 		s.notices.add(v.notice)
 	}
@@ -275,7 +284,8 @@ func (v *victim) Done(*replica.Txn) {
 // end must be called after the transaction. It reports whether memory was freed.
 func (v *victim) end() (removed bool) {
 	s := v.e.srv
-	if removed = v.removes && v.txn.Err() == nil; removed {
+	removed = v.removes && v.txn.Err() == nil
+	if removed {
 		v.e.evicted.Add(1)
 		s.store.Changed(1)
 		s.wake(&v.txn, nil)

@@ -54,7 +54,8 @@ func (e *evictor) removeCopies() (removed int, more bool) {
 
 // evicted takes the result of the removal of a logged key.
 func (v *victim) evicted(keys int, _ error) {
-	if v.removes = keys > 0; v.removes && v.e.srv.publishes('e') {
+	v.removes = keys > 0
+	if v.removes && v.e.srv.publishes('e') {
 		v.notice = new(notice)
 		v.e.srv.notices.add(v.notice)
 	}

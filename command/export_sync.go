@@ -79,7 +79,8 @@ func cmdSync(c *call) {
 	srv.stats.addSyncs(1)
 	t := &transfer{srv: srv, syncWishes: c.cl.wishes, out: c.s.Feed()}
 	for d := uint8(0); d < replica.Databases && !t.functions; d++ {
-		if t.slots[d] = replica.Database(d); c.view != nil && d == 0 {
+		t.slots[d] = replica.Database(d)
+		if c.view != nil && d == 0 {
 			t.slots[d] = c.view.mine
 		}
 		if c.view == nil || d == 0 || c.view.advertised(replica.KeyIn(d, nil).Slot) {
@@ -158,7 +159,8 @@ func (t *transfer) write(to io.Writer) error {
 			if err == nil {
 				err = t.writeKeys(w, d, slices.Compact(slices.Sorted(slices.Values(names)))) // siblings are listed twice
 			}
-			if from = next; err != nil {
+			from = next
+			if err != nil {
 				return err
 			}
 		}

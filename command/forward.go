@@ -160,7 +160,10 @@ func (s *Server) putCommand(l *letter, r *row, args [][]byte) {
 // inCluster sets the request for a transaction in a cluster. has are the flags of its commands.
 func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordinator.Command, has flag) {
 	*x = coordinator.Call{}
-	x.Txn, x.Step, x.Command, x.Quorum = c.txn, step, command, c.cl.quorum
+	x.Txn = c.txn
+	x.Step = step
+	x.Command = command
+	x.Quorum = c.cl.quorum
 	x.Collections, x.Looks = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0
 	x.Exact = has&anyType != 0
 	x.Separate = c.row.has(joins) || c.txn.Len() == 1 && !x.Looks
@@ -206,7 +209,10 @@ func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
 	c.missed = append(c.missed, l.places()...)
 	c.w.Truncate(0)
 	c.w.Raw(l.word())
-	c.failed, c.hits, c.misses, c.versions = l.flag(), int32(l.number()), int32(l.number()), c.versions[:0]
+	c.failed = l.flag()
+	c.hits = int32(l.number())
+	c.misses = int32(l.number())
+	c.versions = c.versions[:0]
 	for i := range l.upTo(len(c.keys)) {
 		k := c.txn.KeyAt(c.keys[i])
 		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, l.number()})
@@ -214,9 +220,11 @@ func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
 	if c.bundle != nil {
 		c.bundle.takeResults(l, c.w.Len())
 	}
-	if waits = l.flag(); waits {
+	waits = l.flag()
+	if waits {
 		f.kind, f.timeout, f.first = record.Type(l.number()), time.Duration(l.number()), l.upTo(len(c.keys))
-		if f.gone, f.args = string(l.word()), l.someWords(); len(f.args) == 0 {
+		f.gone, f.args = string(l.word()), l.someWords()
+		if len(f.args) == 0 {
 			f.args = nil
 		}
 	}
@@ -258,7 +266,8 @@ func (x *exec) Words() [][]byte {
 	}
 	l.put(len(x.part))
 	for _, q := range x.part {
-		if l.put(int(q.database)); !q.row.keyed() {
+		l.put(int(q.database))
+		if !q.row.keyed() {
 			q.args = ping
 		}
 		c.srv.putCommand(l, q.row, q.args)
@@ -274,7 +283,10 @@ func (x *exec) Ran(words [][]byte) error {
 	w.Truncate(x.from)
 	w.Raw(l.word())
 	size := w.Len() - x.from
-	x.aborted, x.body, x.results, x.panicked = l.flag(), x.from+l.upTo(size), x.results[:0], nil
+	x.aborted = l.flag()
+	x.body = x.from + l.upTo(size)
+	x.results = x.results[:0]
+	x.panicked = nil
 	if text := l.word(); len(text) > 0 {
 		x.panicked = endedScript(text)
 	}
@@ -329,7 +341,8 @@ func (s *Server) askLeader(w *resp.Writer, r *row, database uint8, request [][]b
 	q, t := &question{words: request, ended: make(chan struct{})}, new(replica.Txn)
 	s.claimDatabase(t, r, database, q)
 	s.coordinator.Start(&coordinator.Call{Txn: t, Step: q, Command: q, Anywhere: true})
-	if <-q.ended; t.Err() != nil {
+	<-q.ended
+	if t.Err() != nil {
 		return t.Err()
 	}
 	if q.result == nil {

@@ -71,7 +71,8 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	if x.kind == forExec || x.kind == forOne && c.row.full != "rldb.dump" { // SYNC needs its dumps, whatever their size
 		c.w.SetLimit(s.replyLimit())
 	}
-	switch x.from, x.done = b.From, done; x.kind {
+	x.from, x.done = b.From, done
+	switch x.kind {
 	case forExec:
 		x.exec.claim(x.exec.part)
 		has = x.exec.flags()
@@ -95,7 +96,8 @@ func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engin
 	}
 	c := x.call
 	x.done = done
-	switch c.claim(); {
+	c.claim()
+	switch {
 	case s.coordinator != nil:
 		c.inCluster(&x.request, x, aside{c, request}, c.flags())
 		x.request.Anywhere = true
@@ -133,7 +135,8 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	if account == nil {
 		return nil, &coordinator.Error{Text: "NOPERM the node that leads the key's slot does not know this user"}
 	}
-	if cl.account.Store(account); s.Settings().Events != "" {
+	cl.account.Store(account)
+	if s.Settings().Events != "" {
 		c.events = &x.exec.events
 	}
 	if x.kind != forBundle { // a bundle has a list of its own
@@ -216,7 +219,8 @@ func (x *served) readExec(l *letter) {
 // Decide implements replica.Step.
 func (x *served) Decide(t *replica.Txn) {
 	c := x.call
-	switch x.waits = nil; x.kind {
+	x.waits = nil
+	switch x.kind {
 	case forOne, forBundle:
 		c.decideAlone(t)
 	case forExec:
@@ -224,9 +228,12 @@ func (x *served) Decide(t *replica.Txn) {
 	case forWoken:
 		if x.woken.key >= len(c.keys) {
 			c.failInstead(0, storeError(errLetter))
-		} else if c.decideWoken(t); x.woken.idle {
-			t.Abandon()
-			x.waits = &waitFor{kind: x.woken.kind, timeout: watchPolls * pollEvery} // for so long this node will wake the other
+		} else {
+			c.decideWoken(t)
+			if x.woken.idle {
+				t.Abandon()
+				x.waits = &waitFor{kind: x.woken.kind, timeout: watchPolls * pollEvery} // for so long this node will wake the other
+			}
 		}
 	}
 	if f := x.waits; f != nil {
@@ -275,7 +282,10 @@ func (x *served) Done(t *replica.Txn) {
 // runOnDatabase runs a command on all keys of a database. Its result is the reply.
 func (x *served) runOnDatabase() [][]byte {
 	c := x.call
-	if err := c.srv.guarded(c.row.full, func() error { c.row.run(c); return nil }); err != nil {
+	if err := c.srv.guarded(c.row.full, func() error {
+		c.row.run(c)
+		return nil
+	}); err != nil {
 		c.failInstead(0, storeError(err))
 	}
 	return [][]byte{c.w.Bytes()}
@@ -290,7 +300,8 @@ func (x *served) result(added []place) [][]byte {
 		l.put(int(at.database), int(at.kind))
 		l.putWord([]byte(at.name))
 	}
-	if l.putWord(c.w.Bytes()); x.kind == forExec {
+	l.putWord(c.w.Bytes())
+	if x.kind == forExec {
 		x.putExec(l)
 		return l.sealed()
 	}
@@ -302,7 +313,8 @@ func (x *served) result(added []place) [][]byte {
 	if c.bundle != nil {
 		c.bundle.putResults(l, c.w.Len())
 	}
-	if l.put(bit(x.waits != nil)); x.waits != nil {
+	l.put(bit(x.waits != nil))
+	if x.waits != nil {
 		l.put(int(x.waits.kind), int(x.waits.timeout), x.waits.first)
 		l.putWord([]byte(x.waits.gone))
 		l.putWords(x.waits.args)

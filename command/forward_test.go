@@ -67,7 +67,8 @@ func TestResultsOfAFailedBundle(t *testing.T) {
 	b, l := bundle{members: []member{{end: 100}, {end: 200}}}, newLetter()
 	b.putResults(l, errorSize)
 	got := openLetter(l.sealed())
-	if b.takeResults(&got, errorSize); got.end() != nil {
+	b.takeResults(&got, errorSize)
+	if got.end() != nil {
 		t.Error(got.end())
 	}
 }

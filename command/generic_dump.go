@@ -115,7 +115,8 @@ func cmdRestore(c *call) {
 	}
 	existed := c.exists(0)
 	c.txn.SetAs(kind, c.keys[0], v, at) // or deletes the key if the time has passed
-	if c.txn.SetUse(c.keys[0], use); c.exists(0) {
+	c.txn.SetUse(c.keys[0], use)
+	if c.exists(0) {
 		c.notify('n', "new", 0)
 		c.notify('g', "restore", 0)
 		c.added(0)
@@ -132,7 +133,8 @@ func (c *call) restoreOptions() (replace, absolute bool, use eviction.Use) {
 	idle, freq, counts := false, false, p.Order == eviction.LeastFrequent
 	use = p.Fresh(c.now)
 	c.options(4, "REPLACE", &replace, "ABSTTL", &absolute, "IDLETIME", func(i int) {
-		if idle = true; freq {
+		idle = true
+		if freq {
 			c.fail(errSyntax)
 		}
 		if n := c.intArg(i); n < 0 {
@@ -141,7 +143,8 @@ func (c *call) restoreOptions() (replace, absolute bool, use eviction.Use) {
 			use = eviction.UsedAt(c.now - 1000*min(n, eviction.LongestIdle))
 		}
 	}, "FREQ", func(i int) {
-		if freq = true; idle {
+		freq = true
+		if idle {
 			c.fail(errSyntax)
 		}
 		if n := c.intArg(i); n < 0 || n > 255 {

@@ -63,7 +63,9 @@ func cmdFlush(c *call) {
 		c.flushCopies()
 		return
 	}
-	srv, store, slots, wk, cl := c.srv, c.srv.store, c.slots(), c.wk, c.cl
+	srv, wk, cl := c.srv, c.wk, c.cl
+	store := srv.store
+	slots := c.slots()
 	var upTo engine.Position
 	databases := []uint8{c.database}
 	if c.row.full == "flushall" {
@@ -89,7 +91,8 @@ func cmdFlush(c *call) {
 		case err != nil:
 			return err
 		case wait:
-			if err = store.Commit(upTo); err != nil {
+			err = store.Commit(upTo)
+			if err != nil {
 				err = srv.inDoubt(err)
 			}
 		default:
@@ -110,10 +113,13 @@ func cmdFlush(c *call) {
 // Clients that know no cluster ask only one node, so with forward it covers all slots that this node owns, and all other
 // databases.
 func (c *call) flushCopies() {
-	srv, view, selected, all, forwards := c.srv, c.view, c.database, c.row.full == "flushall", c.srv.Settings().Forward
+	srv, view, selected := c.srv, c.view, c.database
+	all := c.row.full == "flushall"
+	forwards := srv.Settings().Forward
 	var slots *replica.SlotSet
 	if view != nil {
-		if slots = view.mine; forwards {
+		slots = view.mine
+		if forwards {
 			slots = view.owned
 		}
 	}
@@ -139,7 +145,8 @@ func (c *call) flushCopies() {
 				continue
 			}
 			reply := resp.NewWriter(2, nil)
-			if err = srv.askLeader(reply, srv.table.all["flushdb"], uint8(d), request); err == nil && reply.Bytes()[0] == '-' {
+			err = srv.askLeader(reply, srv.table.all["flushdb"], uint8(d), request)
+			if err == nil && reply.Bytes()[0] == '-' {
 				w.Raw(reply.Bytes())
 				return nil
 			}

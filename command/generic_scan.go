@@ -53,7 +53,8 @@ func (s *keyScan) read(from replica.Cursor, count int64) (replica.Cursor, error)
 }
 
 func (s *keyScan) visit(name []byte, kind record.Type) {
-	if s.seen++; s.kind != anyKind && s.kind != int(kind) {
+	s.seen++
+	if s.kind != anyKind && s.kind != int(kind) {
 		return
 	}
 	s.names = append(s.names, name...)
@@ -70,7 +71,8 @@ func (s *keyScan) writePage() {
 		}
 		before := s.w.Len()
 		s.w.Bulk(name)
-		if s.full = s.w.Len() == before; s.full {
+		s.full = s.w.Len() == before
+		if s.full {
 			return
 		}
 		s.written++
@@ -78,7 +80,10 @@ func (s *keyScan) writePage() {
 }
 
 func cmdKeys(c *call) {
-	srv, slots, now, pattern := c.srv, c.slots(), c.now, bytes.Clone(c.args[1])
+	srv := c.srv
+	slots := c.slots()
+	now := c.now
+	pattern := bytes.Clone(c.args[1])
 	c.runJob(!srv.large(), func(w *resp.Writer, wait bool) error {
 		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: anyKind}
 		mark := w.Len()
@@ -93,16 +98,23 @@ func cmdKeys(c *call) {
 }
 
 func cmdScan(c *call) {
-	from, count, pattern, kind := c.cursorArg(1), int64(10), []byte(nil), anyKind
+	from := c.cursorArg(1)
+	count := int64(10)
+	pattern := []byte(nil)
+	kind := anyKind
 	c.options(2, "MATCH", &pattern, "TYPE", func(i int) { kind = kindNamed(c.args[i]) }, "COUNT", func(i int) {
-		if count = c.intArg(i); count < 1 {
+		count = c.intArg(i)
+		if count < 1 {
 			c.fail(errSyntax)
 		}
 	})
 	if c.failed {
 		return
 	}
-	srv, slots, now, pattern := c.srv, c.slots(), c.now, bytes.Clone(pattern)
+	srv := c.srv
+	slots := c.slots()
+	now := c.now
+	pattern = bytes.Clone(pattern)
 	c.runJob(count <= manyKeys || !srv.large(), func(w *resp.Writer, wait bool) error {
 		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: kind}
 		mark := w.Len()

@@ -183,7 +183,10 @@ func TestManyKeys(t *testing.T) {
 		c.read()
 	}
 	slices.Sort(want)
-	sorted := func(keys []string) []string { slices.Sort(keys); return keys }
+	sorted := func(keys []string) []string {
+		slices.Sort(keys)
+		return keys
+	}
 
 	c.send("KEYS", "*")
 	c.send("KEYS", "key 77?")

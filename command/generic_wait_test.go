@@ -58,7 +58,10 @@ func TestWaitForEver(t *testing.T) {
 		c.send("WAIT", "1", timeout)
 		eventually(t, "the client waits", func() bool { return n.srv.waits.count() == 1 })
 		var id int64
-		n.front.Each(func(s *resp.Session) bool { id = s.ID(); return true })
+		n.front.Each(func(s *resp.Session) bool {
+			id = s.ID()
+			return true
+		})
 		if n.srv.waits.unblock(id+1, failed) || !n.srv.waits.unblock(id, failed) {
 			t.Error("unblock does not find the blocked client")
 		}

@@ -69,7 +69,8 @@ func (s *geoSearch) run(c *call, i int, option func(c *call, i int) int) {
 		}
 		i += words
 	}
-	if s.check(c); c.failed {
+	s.check(c)
+	if c.failed {
 		return
 	}
 	if s.count > 0 && s.order == 0 && !s.any {
@@ -123,7 +124,8 @@ func (s *geoSearch) option(c *call, i int) int {
 	}
 	return c.option(i, []any{"WITHDIST", &s.withDist, "WITHHASH", &s.withHash, "WITHCOORD", &s.withCoord, "ANY", &s.any,
 		"COUNT", func(i int) {
-			if s.count = c.intArg(i); s.count <= 0 {
+			s.count = c.intArg(i)
+			if s.count <= 0 {
 				c.fail("ERR COUNT must be > 0")
 			}
 		}})
@@ -159,7 +161,8 @@ func (s *geoSearch) searchOption(c *call, i int) int {
 	more := len(c.args) - i - 1
 	switch {
 	case c.is(i, "FROMMEMBER") && more >= 1 && s.center != "FROMLONLAT":
-		if s.center = "FROMMEMBER"; s.z.Len() > 0 {
+		s.center = "FROMMEMBER"
+		if s.z.Len() > 0 {
 			s.around(c, i+1)
 		}
 		return 2
@@ -247,7 +250,8 @@ func (s *geoSearch) trim() {
 func (s *geoSearch) stored() []collection.Member {
 	all := make([]collection.Member, len(s.found))
 	for i, m := range s.found {
-		if all[i] = m.Member; s.storeDist {
+		all[i] = m.Member
+		if s.storeDist {
 			all[i].Score = m.dist / s.unit
 		}
 	}

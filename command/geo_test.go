@@ -82,7 +82,8 @@ func TestGeoSearchModel(t *testing.T) {
 		}
 		reach := spread * rapid.Float64Range(0, 100_000).Draw(t, "reach")
 		s := geoSearch{z: z, area: area{center: center, radius: reach}, order: 1}
-		if s.area.isBox = rapid.Bool().Draw(t, "box"); s.area.isBox {
+		s.area.isBox = rapid.Bool().Draw(t, "box")
+		if s.area.isBox {
 			s.area.width, s.area.height = reach, rapid.Float64Range(0, 2*reach).Draw(t, "height")
 		}
 		var want, got []string

@@ -188,7 +188,8 @@ func cmdHStrLen(c *call) {
 func cmdHIncrBy(c *call) {
 	by, h, old := c.intArg(3), c.hash(0), int64(0)
 	if v, ok := h.Get(c.args[2]); ok {
-		if old, ok = parseInt(v); !ok {
+		old, ok = parseInt(v)
+		if !ok {
 			c.fail("ERR hash value is not an integer")
 		}
 	}
@@ -229,7 +230,8 @@ func cmdHRandField(c *call) {
 	count, both := c.randomCount("WITHVALUES")
 	h := c.hash(0)
 	reply := func(field, value []byte) {
-		if c.w.Bulk(field); both {
+		c.w.Bulk(field)
+		if both {
 			c.w.Bulk(value)
 		}
 	}

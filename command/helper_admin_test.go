@@ -196,7 +196,8 @@ func (x *adminClient) read() (string, error) {
 	}
 	for range n {
 		part, err := x.read()
-		if line += part; err != nil {
+		line += part
+		if err != nil {
 			return line, err
 		}
 	}

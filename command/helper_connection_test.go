@@ -254,7 +254,8 @@ func readFrame(r *bufio.Reader) (string, error) {
 	}
 	for range n {
 		f, err := readFrame(r)
-		if line += f; err != nil {
+		line += f
+		if err != nil {
 			return line, err
 		}
 	}

@@ -228,7 +228,8 @@ func gate(n int) func(*coordinator.Call) {
 	came := 0
 	return func(*coordinator.Call) {
 		mu.Lock()
-		if came++; came == n {
+		came++
+		if came == n {
 			close(all)
 		}
 		mu.Unlock()

@@ -184,7 +184,8 @@ func (x genericStep) words(t testing.TB) []string {
 		var word string
 		if quoted, err := strconv.QuotedPrefix(rest); err == nil {
 			rest = rest[len(quoted):]
-			if word, err = strconv.Unquote(quoted); err != nil {
+			word, err = strconv.Unquote(quoted)
+			if err != nil {
 				t.Fatal(err)
 			}
 		} else {

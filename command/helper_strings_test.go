@@ -125,7 +125,8 @@ func (n *stringsNode) run(args [][]byte) []byte {
 	}
 	c.row = r
 	c.now, c.txn = n.wk.srv.store.Now(c.wall), n.wk.txn
-	if c.claim(); c.txn.Len() == 0 {
+	c.claim()
+	if c.txn.Len() == 0 {
 		r.run(c)
 	} else {
 		n.srv.store.Do(c.txn)

@@ -76,7 +76,8 @@ func cmdPFCount(c *call) {
 	n, known := h.lastCount()
 	if !known {
 		var ok bool
-		if n, ok = h.count(); !ok {
+		n, ok = h.count()
+		if !ok {
 			c.damaged()
 		}
 		if c.txn.Writes() { // in a cluster, PFCOUNT only reads

@@ -38,7 +38,10 @@ const joinedTime = 100 * time.Microsecond
 // join runs a command together with those after it. It returns false if there is nothing to join.
 // Then nothing has happened.
 func (w *worker) join(c *call) bool {
-	a, row, args, key := &w.ahead, c.row, c.args, c.key
+	a := &w.ahead
+	row := c.row
+	args := c.args
+	key := c.key
 	if a.next >= len(a.hints) || !a.hints[a.next].joins || !a.hints[a.next-1].joins || key.Name == nil || !w.mayJoin(c) {
 		return false
 	}
@@ -46,7 +49,10 @@ func (w *worker) join(c *call) bool {
 		a.stopAtDenied(c.cl.user())
 	}
 	first, mark := a.next-1, c.w.Len()
-	c.now, c.txn, c.joined, w.joined.call = w.srv.store.Now(c.wall), w.txn, true, c
+	c.now = w.srv.store.Now(c.wall)
+	c.txn = w.txn
+	c.joined = true
+	w.joined.call = c
 	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && !c.w.TooLong() && w.unobserved(); {
 		if a.next >= a.ready {
 			w.prefetch()
@@ -97,7 +103,8 @@ func (w *worker) joinNext(c *call) bool {
 		j.hints, j.cmds, j.ran = a.hints[a.next:a.next+n], a.cmds[a.next:a.next+n], 0
 		c.from, c.keys = c.w.Len(), append(c.keys[:0], 0)
 		c.txn.ResetFor(&h.key, w.srv.store, h.mode, c.now, j)
-		if c.own(c.touches(h.row)); w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
+		c.own(c.touches(h.row))
+		if w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
 			break
 		}
 		c.w.Truncate(c.from)
@@ -136,11 +143,15 @@ func (a *ahead) sameKey() int {
 func (j *joined) Decide(t *replica.Txn) {
 	c := j.call
 	c.w.Truncate(c.from)
-	c.opened, c.failed, j.ran, j.found = c.opened[:0], t.Corrupt(0), 0, t.Exists(0)
+	c.opened = c.opened[:0]
+	c.failed = t.Corrupt(0)
+	j.ran = 0
+	j.found = t.Exists(0)
 	if c.failed {
 		return
 	}
-	if j.handle(); !c.failed && len(c.opened) > 0 {
+	j.handle()
+	if !c.failed && len(c.opened) > 0 {
 		c.store()
 	}
 	if c.failed {
@@ -157,10 +168,12 @@ func (j *joined) handle() {
 		if i%prefetchKeys == 1 && len(c.opened) > 0 {
 			j.expect(c.opened[0], i)
 		}
-		if c.row.run(c); c.failed {
+		c.row.run(c)
+		if c.failed {
 			return
 		}
-		if j.ran++; c.w.Len()-c.from >= mostReplied {
+		j.ran++
+		if c.w.Len()-c.from >= mostReplied {
 			return
 		}
 		if c.mustStore() {

@@ -75,7 +75,8 @@ func (c *call) popMany(i int, from side, n int64) {
 	more := n
 	for _, e := range from.elements(l) {
 		c.w.Bulk(e)
-		if more--; more == 0 {
+		more--
+		if more == 0 {
 			break
 		}
 	}

@@ -46,7 +46,8 @@ func parseLongDouble(b []byte) (*big.Float, bool) {
 	if !ok {
 		return nil, false
 	}
-	if digits = bytes.TrimLeft(digits, "0"); len(digits) == 0 {
+	digits = bytes.TrimLeft(digits, "0")
+	if len(digits) == 0 {
 		return f, true
 	}
 	m, _ := new(big.Int).SetString(string(digits), base)

@@ -117,7 +117,8 @@ func memoryRows() []row {
 
 func cmdMemoryUsage(c *call) {
 	samples := int64(5)
-	if c.options(3, "SAMPLES", &samples); samples < 0 {
+	c.options(3, "SAMPLES", &samples)
+	if samples < 0 {
 		c.fail(errSyntax)
 	}
 	if c.failed {

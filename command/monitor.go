@@ -90,7 +90,8 @@ const maxMonitorLine = 32 << 20
 func monitorLine(now time.Time, database uint8, from string, words [][]byte) []byte {
 	line := fmt.Appendf(make([]byte, 0, 128), "+%d.%06d [%d %s]", now.Unix(), now.Nanosecond()/1000, database, from)
 	for _, word := range words {
-		if line = append(line, ' '); len(line)+len(word) > maxMonitorLine {
+		line = append(line, ' ')
+		if len(line)+len(word) > maxMonitorLine {
 			return append(line, "...\r\n"...)
 		}
 		line = appendQuoted(line, word)

@@ -222,7 +222,8 @@ func TestPublishOrder(t *testing.T) {
 			}
 			for f := ""; f != "+RESET\r\n"; {
 				var err error
-				if f, err = readFrame(come.r); err != nil {
+				f, err = readFrame(come.r)
+				if err != nil {
 					t.Error(err)
 					return
 				}

@@ -55,7 +55,8 @@ func needOf(r *row, args [][]byte) *need {
 }
 
 func (n *need) release() {
-	if clear(n.Keys); cap(n.Keys) <= keepWords {
+	clear(n.Keys)
+	if cap(n.Keys) <= keepWords {
 		n.Request = acl.Request{Keys: n.Keys[:0]}
 		needs.Put(n)
 	}

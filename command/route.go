@@ -77,8 +77,10 @@ func (c *call) routeExec() string {
 	n, same, database := 0, true, c.database
 	for i := range c.cl.queue {
 		q := &c.cl.queue[i]
-		if database = c.srv.selects(q, database); database == 0 && (q.row.first != 0 || q.row.keys != nil) {
-			if slot, n, same = c.slotOf(q.row, q.args, slot, n); !same {
+		database = c.srv.selects(q, database)
+		if database == 0 && (q.row.first != 0 || q.row.keys != nil) {
+			slot, n, same = c.slotOf(q.row, q.args, slot, n)
+			if !same {
 				return errCrossSlot
 			}
 		}

@@ -112,7 +112,10 @@ func TestNoNudgeForWhatWasTakenOver(t *testing.T) {
 	}
 	old = n.library("lib")
 	n.srv.SetTopology(threeMembers(3, memberA))
-	bToA := func(o *TopologyOptions) { given(o); o.Members[1].Health = Down }
+	bToA := func(o *TopologyOptions) {
+		given(o)
+		o.Members[1].Health = Down
+	}
 	n.srv.SetTopology(threeMembers(4, memberA, bToA))
 	n.srv.SetTopology(threeMembers(5, memberA, bToA)) // an unrelated change directly afterwards
 	if got := old.do("SET", taken, "1"); got != "+OK\r\n" {

@@ -56,7 +56,10 @@ func (c *call) nudge(slot uint16) bool {
 		x.nextCheck = c.wall.Add(nudgeAgain)
 		return false
 	}
-	x.given, x.slot, x.drained, x.at = v.mapped+1, slot, c.s.Drained(), c.wall
+	x.given = v.mapped + 1
+	x.slot = slot
+	x.drained = c.s.Drained()
+	x.at = c.wall
 	return true
 }
 

@@ -77,7 +77,8 @@ func cmdEval(c *call) {
 	}
 	if s == nil {
 		var err error
-		if s, err = all.learn(c.args[1], sha); err != nil {
+		s, err = all.learn(c.args[1], sha)
+		if err != nil {
 			c.fail(err.Error())
 			return
 		}

@@ -33,8 +33,11 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 	}
 	if !r.keyed() {
 		err = x.callWithoutKeys()
-	} else if err = x.addKeys(); err == nil {
-		err = x.decide()
+	} else {
+		err = x.addKeys()
+		if err == nil {
+			err = x.decide()
+		}
 	}
 	if w.TooLong() {
 		return nil, lua.ErrMemory
@@ -115,7 +118,10 @@ func (x *interpreter) decide() error {
 	if c.failed {
 		return nil
 	}
-	err := c.srv.guarded(c.row.full, func() error { c.decide(c.txn); return nil })
+	err := c.srv.guarded(c.row.full, func() error {
+		c.decide(c.txn)
+		return nil
+	})
 	switch {
 	case err == errValueTooLarge:
 		return err

@@ -126,7 +126,8 @@ func (s *Server) KeepFunctions(f File) error {
 	saved, err := f.Load()
 	if err == nil && len(saved) > 0 {
 		var texts []string
-		if texts, err = parseLibraries(saved); err == nil {
+		texts, err = parseLibraries(saved)
+		if err == nil {
 			_, err = s.addLibraries(restoreFlush, texts...)
 		}
 	}

@@ -196,7 +196,8 @@ func inTransaction(run handler) handler {
 			run(c)
 			return
 		}
-		if c.from = c.w.Len(); c.srv.store.Try(c.txn) {
+		c.from = c.w.Len()
+		if c.srv.store.Try(c.txn) {
 			c.wk.tried(c, c.from)
 		} else {
 			c.w.Truncate(c.from)

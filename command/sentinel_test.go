@@ -67,7 +67,8 @@ func TestSentinelAdvertises(t *testing.T) {
 		c.do("config", "set", "sentinel-name", "m", "advertise", advertise)
 		_, port, _ := strings.Cut(n.addr, ":")
 		got := strings.Join(flatReply(c.do("sentinel", "get-master-addr-by-name", "m")), " ")
-		if got = strings.Replace(got, port, "PORT", 1); got != want {
+		got = strings.Replace(got, port, "PORT", 1)
+		if got != want {
 			t.Errorf("with advertise %q the address is %q, want %q", advertise, got, want)
 		}
 	}

@@ -168,7 +168,8 @@ func New(o Options) *Server {
 	var rows int
 	s.table, rows = newTable()
 	s.stats.init(rows)
-	if s.waits.stats = &s.stats; s.coordinator != nil {
+	s.waits.stats = &s.stats
+	if s.coordinator != nil {
 		s.waits.poll = s.poll
 	}
 	s.users.init(s.table.catalog(rows), o.Cluster != nil)
@@ -185,7 +186,8 @@ func New(o Options) *Server {
 // Attach sets the front end that serves the clients. It must be called before the first client
 // connects.
 func (s *Server) Attach(f Front) {
-	if s.front = f; s.Settings().evicts() {
+	s.front = f
+	if s.Settings().evicts() {
 		s.evictor.wakeUp()
 	}
 }

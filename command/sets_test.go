@@ -152,14 +152,16 @@ func TestSetsModel(t *testing.T) {
 			}
 			slices.Sort(want)
 			got := elements(c.t, c.do(append([]string{name}, keys...)...))
-			if slices.Sort(got); !slices.Equal(got, want) {
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
 				t.Fatalf("%s of %q is %q, want %q", name, sets, got, want)
 			}
 			if n := c.do(append([]string{name + "STORE", "to"}, keys...)...); n != fmt.Sprint(":", len(want)) {
 				t.Fatalf("%sSTORE: %s, want %d", name, n, len(want))
 			}
 			got = elements(c.t, c.do("SMEMBERS", "to"))
-			if slices.Sort(got); !slices.Equal(got, want) {
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
 				t.Fatalf("%sSTORE stores %q, want %q", name, got, want)
 			}
 		}

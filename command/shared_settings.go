@@ -86,7 +86,8 @@ func (s *Server) MergeSettings(shared []byte) error {
 			continue
 		}
 		done, err := s.config.TrySet([][2]string{{name, v.Text}})
-		if refusals = errors.Join(refusals, err); done && err == nil {
+		refusals = errors.Join(refusals, err)
+		if done && err == nil {
 			x.values[name] = v
 		}
 	}

@@ -88,7 +88,8 @@ func (c *call) sortOptions() sorting {
 				o.by = &by
 			}
 		case c.is(i, "GET") && left >= 1:
-			if i++; c.distributed() {
+			i++
+			if c.distributed() {
 				c.fail("ERR GET option of SORT denied in Cluster mode.")
 			}
 			if !c.readsAll() {
@@ -133,13 +134,17 @@ func cmdSort(c *call) {
 	if ordered { // nothing is sorted
 		if to > from {
 			for e := range elements(from, o.desc) {
-				if found = append(found, e); int64(len(found)) == to-from {
+				found = append(found, e)
+				if int64(len(found)) == to-from {
 					break
 				}
 			}
 		}
-	} else if found = c.sorted(&o, slices.AppendSeq(make([][]byte, 0, n), elements(0, false)), int(to)); !c.failed {
-		found = found[from:to]
+	} else {
+		found = c.sorted(&o, slices.AppendSeq(make([][]byte, 0, n), elements(0, false)), int(to))
+		if !c.failed {
+			found = found[from:to]
+		}
 	}
 	if !c.failed {
 		c.replySorted(&o, found)
@@ -200,7 +205,8 @@ func sortedSetMembers(z *collection.SortedSet, i int64, back bool) iter.Seq[[]by
 func skip(all iter.Seq[[]byte], n int64) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for e := range all {
-			if n--; n < 0 && !yield(e) {
+			n--
+			if n < 0 && !yield(e) {
 				return
 			}
 		}
@@ -223,7 +229,8 @@ func (c *call) sorted(o *sorting, elements [][]byte, n int) [][]byte {
 		if !ok {
 			continue
 		}
-		if all[i].Score, ok = sortNumber(text); !ok {
+		all[i].Score, ok = sortNumber(text)
+		if !ok {
 			c.fail("ERR One or more scores can't be converted into double")
 			return nil
 		}
@@ -274,7 +281,8 @@ func firstOrdered(all []weighted, n int, compare func(a, b weighted) int) []weig
 		if i >= 2*n && compare(w, first[n-1]) > 0 { // n elements come before it
 			continue
 		}
-		if first = append(first, w); len(first) == 2*n {
+		first = append(first, w)
+		if len(first) == 2*n {
 			slices.SortFunc(first, compare)
 			first = first[:n]
 		}

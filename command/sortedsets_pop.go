@@ -23,7 +23,8 @@ func zpop(c *call, rev bool) {
 		return
 	}
 	z := c.sortedSet(0)
-	if n = min(n, z.Len()); counted || n == 0 {
+	n = min(n, z.Len())
+	if counted || n == 0 {
 		c.replyScored(n, ends(z, rev), true)
 		c.popped(0, z, n, rev)
 		return
@@ -111,7 +112,8 @@ func (c *call) zmpop(n int64, rev bool) bool {
 			c.w.Array(2)
 			c.w.Bulk(member)
 			c.replyFloat(score)
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				break
 			}
 		}

@@ -159,7 +159,8 @@ func (s span) members(z *collection.SortedSet, rev bool) iter.Seq2[[]byte, float
 			return
 		}
 		for member, score := range all {
-			if left--; !yield(member, score) || left == 0 {
+			left--
+			if !yield(member, score) || left == 0 {
 				return
 			}
 		}

@@ -83,7 +83,8 @@ func (c *call) replyScored(n int64, all iter.Seq2[[]byte, float64], withScores b
 		if withScores {
 			c.replyFloat(score)
 		}
-		if n--; n == 0 {
+		n--
+		if n == 0 {
 			return
 		}
 	}
@@ -93,7 +94,8 @@ func cmdZRandMember(c *call) {
 	count, withScores := c.randomCount("WITHSCORES")
 	z := c.sortedSet(0)
 	reply := func(member []byte, score float64) {
-		if c.w.Bulk(member); withScores {
+		c.w.Bulk(member)
+		if withScores {
 			c.replyFloat(score)
 		}
 	}

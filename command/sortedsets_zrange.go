@@ -26,7 +26,8 @@ func cmdZRangeByLex(c *call)      { (&zrange{by: byLex, turned: true}).run(c) }
 func cmdZRevRangeByLex(c *call)   { (&zrange{by: byLex, rev: true, turned: true}).run(c) }
 
 func (r *zrange) run(c *call) {
-	if r.parse(c, 2); c.failed {
+	r.parse(c, 2)
+	if c.failed {
 		return
 	}
 	z := c.sortedSet(0)
@@ -36,7 +37,8 @@ func (r *zrange) run(c *call) {
 
 func cmdZRangeStore(c *call) {
 	r := zrange{store: true}
-	if r.parse(c, 3); c.failed {
+	r.parse(c, 3)
+	if c.failed {
 		return
 	}
 	z := c.sortedSet(1)

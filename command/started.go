@@ -97,7 +97,8 @@ func (w *worker) start(c *call) {
 		w.ahead.next += len(b.members) - 1
 		c.cl.last.Store(b.members[len(b.members)-1].row)
 	}
-	if x.prepare(); !x.follow(before) {
+	x.prepare()
+	if !x.follow(before) {
 		w.srv.coordinator.Start(&x.request)
 	}
 }
@@ -155,7 +156,10 @@ func (w *worker) newStarted(c *call) *started {
 		x, w.spare = w.spare[n-1].x, w.spare[:n-1]
 	} else {
 		x = &started{txn: new(replica.Txn)}
-		x.ended, x.buf, x.args, x.keys = x.finish, x.few.bytes[:], x.few.words[:], x.few.keys[:]
+		x.ended = x.finish
+		x.buf = x.few.bytes[:]
+		x.args = x.few.words[:]
+		x.keys = x.few.keys[:]
 	}
 	x.txn, w.txn = w.txn, x.txn
 	x.call = *c
@@ -172,7 +176,11 @@ func (w *worker) newStarted(c *call) *started {
 	for i, p := range c.pos {
 		x.txn.Rename(x.keys[i], x.args[p])
 	}
-	x.call.args, x.call.keys, x.call.pos, x.call.txn, x.call.key.Name = x.args[:len(c.args)], x.keys, nil, x.txn, nil
+	x.call.args = x.args[:len(c.args)]
+	x.call.keys = x.keys
+	x.call.pos = nil
+	x.call.txn = x.txn
+	x.call.key.Name = nil
 	x.call.opened = x.few.opened[:0]
 	if c.events != nil {
 		x.events, w.events = w.events, events{}
@@ -231,7 +239,10 @@ func (x *started) Decide(t *replica.Txn) { x.call.decideAlone(t) }
 func (c *call) decideAlone(t *replica.Txn) {
 	c.unwait()
 	c.w.Truncate(0)
-	c.failed, c.hits, c.misses, c.versions = false, 0, 0, c.versions[:0]
+	c.failed = false
+	c.hits = 0
+	c.misses = 0
+	c.versions = c.versions[:0]
 	c.beginEvents(t)
 	if err := c.decideLate(t); err != nil {
 		c.failInstead(0, storeError(err))
@@ -293,7 +304,8 @@ func (x *started) leave() {
 		return
 	}
 	srv := x.call.srv
-	if x.endedAt = time.Now(); x.kept != nil {
+	x.endedAt = time.Now()
+	if x.kept != nil {
 		x.kept.Release()
 	}
 	next, found := x.next.Swap(x), x.request.Found
@@ -308,7 +320,8 @@ func (x *started) leave() {
 func (x *started) finish() bool {
 	c, w := &x.call, x.call.wk
 	w.begin()
-	if w.ended(c, 0); x.parts.all != nil {
+	w.ended(c, 0)
+	if x.parts.all != nil {
 		x.takeParts()
 	}
 	if x.overlaps {
@@ -338,13 +351,23 @@ func (w *worker) free(x *started) {
 	}
 	clear(x.args)
 	clear(x.shares)
-	txn, buf, args, keys, ended, b := x.txn, x.buf, x.args, x.keys, x.ended, x.bundle
+	txn := x.txn
+	buf := x.buf
+	args := x.args
+	keys := x.keys
+	ended := x.ended
+	b := x.bundle
 	shares, replies, letter := x.shares[:0], x.replies, x.letter
 	if letter != nil {
 		letter.reset()
 	}
 	*x = started{} // then set each field, because a literal would be built elsewhere and copied
-	x.txn, x.buf, x.args, x.keys, x.ended, x.bundle = txn, buf, args, keys, ended, b
+	x.txn = txn
+	x.buf = buf
+	x.args = args
+	x.keys = keys
+	x.ended = ended
+	x.bundle = b
 	x.shares, x.replies, x.letter = shares, replies, letter
 	w.spare = append(w.spare, spare{x, txn})
 }

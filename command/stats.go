@@ -120,7 +120,11 @@ func (s *stats) reset() {
 	clear(s.rows)
 	clear(s.errors)
 	clear(s.denied[:])
-	s.calls, s.failed, s.hits, s.misses, s.syncs = 0, 0, 0, 0, 0
+	s.calls = 0
+	s.failed = 0
+	s.hits = 0
+	s.misses = 0
+	s.syncs = 0
 }
 
 // addSyncs counts RDB files that clients have asked for, and returns the total.
@@ -189,7 +193,8 @@ func (h *histogram) quantile(q float64) time.Duration {
 	rank := int64(q * float64(h.count))
 	var seen int64
 	for i, n := range h.buckets {
-		if seen += n; n > 0 && seen >= max(rank, 1) {
+		seen += n
+		if n > 0 && seen >= max(rank, 1) {
 			return upperBound(i)
 		}
 	}

@@ -63,7 +63,8 @@ func cmdXAdd(c *call) {
 	var trim trimming
 	at, create := 2, true
 	for n := 1; n > 0 && at < len(c.args) && !c.failed; at += n {
-		if n = trim.option(c, at); n == 0 && c.is(at, "NOMKSTREAM") {
+		n = trim.option(c, at)
+		if n == 0 && c.is(at, "NOMKSTREAM") {
 			n, create = 1, false
 		}
 	}
@@ -123,7 +124,8 @@ func (c *call) entries(all entries, count int64) {
 	mark, n := c.w.Len(), int64(0)
 	for id, fields := range all {
 		c.entry(id, fields)
-		if n++; n == count {
+		n++
+		if n == count {
 			break
 		}
 	}
@@ -189,11 +191,13 @@ func cmdXDel(c *call) {
 func cmdXSetID(c *call) {
 	last, added, deleted := c.streamIDArg(2), int64(-1), collection.StreamID{}
 	c.options(3, "ENTRIESADDED", func(i int) {
-		if added = c.intArg(i); added < 0 {
+		added = c.intArg(i)
+		if added < 0 {
 			c.fail("ERR entries_added must be positive")
 		}
 	}, "MAXDELETEDID", func(i int) {
-		if deleted = c.streamIDArg(i); last.Compare(deleted) < 0 {
+		deleted = c.streamIDArg(i)
+		if last.Compare(deleted) < 0 {
 			c.fail("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id")
 		}
 	})
@@ -214,7 +218,8 @@ func cmdXSetID(c *call) {
 		c.fail("ERR The entries_added specified in XSETID is smaller than the target stream length")
 		return
 	}
-	if past.Last = last; added >= 0 {
+	past.Last = last
+	if added >= 0 {
 		past.Added = added
 	}
 	if deleted != (collection.StreamID{}) {

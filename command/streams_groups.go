@@ -30,7 +30,8 @@ func streamGroupRow() row {
 func (c *call) groupOptions() (read int64, create bool) {
 	read = collection.UnknownRead
 	known := []any{"ENTRIESREAD", func(i int) {
-		if read = c.intArg(i); read < 0 && read != collection.UnknownRead {
+		read = c.intArg(i)
+		if read < 0 && read != collection.UnknownRead {
 			c.fail("ERR value for ENTRIESREAD must be positive or -1")
 		}
 	}}

@@ -87,14 +87,16 @@ type newID struct {
 // newIDArg returns argument i as the ID of a new entry.
 func (c *call) newIDArg(i int) (n newID) {
 	text := c.args[i]
-	if n.anyMs = string(text) == "*"; n.anyMs {
+	n.anyMs = string(text) == "*"
+	if n.anyMs {
 		return n
 	}
 	if ms, found := bytes.CutSuffix(text, []byte("-*")); found && !bytes.Contains(ms, []byte("-")) {
 		text, n.anySeq = ms, true
 	}
 	var ok bool
-	if n.id, ok = parseStreamID(text, 0); !ok {
+	n.id, ok = parseStreamID(text, 0)
+	if !ok {
 		c.fail(errStreamID)
 	}
 	return n

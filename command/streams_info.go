@@ -53,7 +53,8 @@ func cmdXInfoStream(c *call) {
 		return
 	}
 	if words == 6 {
-		if count = c.intArg(5); count < 0 {
+		count = c.intArg(5)
+		if count < 0 {
 			count = 10
 		}
 	}
@@ -147,7 +148,8 @@ func (c *call) fullPending(g *collection.Group, of *collection.Consumer, count i
 		}
 		c.w.Int(p.Time)
 		c.w.Int(p.Count)
-		if n++; n == count {
+		n++
+		if n == count {
 			break
 		}
 	}

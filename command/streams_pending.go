@@ -90,7 +90,8 @@ func cmdXPending(c *call) {
 	g, now := c.group(), c.wall.UnixMilli()
 	var of *collection.Consumer
 	if at+3 < words {
-		if of = g.Consumer(c.args[at+3]); of == nil {
+		of = g.Consumer(c.args[at+3])
+		if of == nil {
 			c.w.Array(0)
 			return
 		}

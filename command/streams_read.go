@@ -138,7 +138,8 @@ func (r *streamRead) starts(c *call) []collection.StreamID {
 			}
 			c.stop(noGroup(c.args[r.streams+i], c.args[r.group]) + " in XREADGROUP with GROUP option")
 		}
-		if after[i] = r.start(c, i); c.failed {
+		after[i] = r.start(c, i)
+		if c.failed {
 			break
 		}
 	}
@@ -243,7 +244,8 @@ func (r *streamRead) read(c *call, i int, after collection.StreamID) bool {
 	var found []collection.StreamID
 	c.entries(func(yield func(collection.StreamID, [][]byte) bool) {
 		for id, fields := range s.After(after) {
-			if found = append(found, id); !yield(id, fields) {
+			found = append(found, id)
+			if !yield(id, fields) {
 				return
 			}
 		}
@@ -259,7 +261,8 @@ func (r *streamRead) deliver(c *call, i int, ids []collection.StreamID) {
 	g := c.stream(i).Group(c.args[r.group])
 	p := collection.Pending{Consumer: c.consumer(g, c.args[r.group+1], i), Time: c.wall.UnixMilli(), Count: 1}
 	for _, id := range ids {
-		if g.Deliver(id); !r.noAck {
+		g.Deliver(id)
+		if !r.noAck {
 			p.ID = id
 			g.Set(p)
 		}
@@ -282,7 +285,8 @@ func (r *streamRead) history(c *call, i int, after collection.StreamID) {
 			c.streamID(p.ID)
 			c.w.NullArray()
 		}
-		if n++; n == r.count {
+		n++
+		if n == r.count {
 			break
 		}
 	}

@@ -51,8 +51,11 @@ func (t *trimming) strategy(c *call, i int) int {
 	}
 	if c.is(i, "MINID") {
 		t.rule.MinID = c.streamIDArg(i + n)
-	} else if t.rule.MaxLen = c.intArg(i + n); t.rule.MaxLen < 0 {
-		c.fail("ERR The MAXLEN argument must be >= 0.")
+	} else {
+		t.rule.MaxLen = c.intArg(i + n)
+		if t.rule.MaxLen < 0 {
+			c.fail("ERR The MAXLEN argument must be >= 0.")
+		}
 	}
 	return n
 }
@@ -94,7 +97,8 @@ func cmdXTrim(c *call) {
 		}
 		i += n
 	}
-	if t.check(c); !c.failed {
+	t.check(c)
+	if !c.failed {
 		c.w.Int(c.trimStream(c.stream(0), &t))
 	}
 }

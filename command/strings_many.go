@@ -90,7 +90,8 @@ func cmdMSetEX(c *call) {
 	}
 	var nx, xx bool
 	var life lifetime
-	if c.options(2+2*n, "NX", &nx, "XX", &xx, &life); nx && xx || life.word == lifePersist {
+	c.options(2+2*n, "NX", &nx, "XX", &xx, &life)
+	if nx && xx || life.word == lifePersist {
 		c.fail(errSyntax)
 	}
 	expireAt := life.end(c)

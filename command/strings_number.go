@@ -240,7 +240,8 @@ func (o *increx) addFloat(c *call) {
 		if under {
 			sum = lower
 		}
-		if applied = addLongDouble(sum, new(big.Float).Neg(old)); applied == nil {
+		applied = addLongDouble(sum, new(big.Float).Neg(old))
+		if applied == nil {
 			c.fail("ERR applied increment would be Infinity")
 			return
 		}

@@ -84,7 +84,8 @@ func setOptionsOf(c *call) (o setOptions) {
 		case c.is(i, "GET"):
 			o.get = true
 		default:
-			if n = o.life.take(c, i); n == 0 && !o.nx && !o.xx {
+			n = o.life.take(c, i)
+			if n == 0 && !o.nx && !o.xx {
 				n = o.cmp.take(c, i)
 			}
 		}
@@ -159,7 +160,8 @@ func cmdGetDel(c *call) {
 // cmdGetEX, like Redis, checks the argument of the option only if the key exists.
 func cmdGetEX(c *call) {
 	var life lifetime
-	if c.options(2, &life); life.word == lifeKeep {
+	c.options(2, &life)
+	if life.word == lifeKeep {
 		c.fail(errSyntax)
 	}
 	if c.failed {

@@ -61,15 +61,18 @@ func (x *tracking) stop(cl *client) {
 	defer x.mu.Unlock()
 	cl.tracker.Store(nil)
 	for _, prefix := range t.prefixes {
-		if delete(x.prefixes[prefix], cl); len(x.prefixes[prefix]) > 0 {
+		delete(x.prefixes[prefix], cl)
+		if len(x.prefixes[prefix]) > 0 {
 			continue
 		}
 		delete(x.prefixes, prefix)
-		if x.lengths[len(prefix)]--; x.lengths[len(prefix)] == 0 {
+		x.lengths[len(prefix)]--
+		if x.lengths[len(prefix)] == 0 {
 			delete(x.lengths, len(prefix))
 		}
 	}
-	if delete(x.clients, cl.s.ID()); len(x.clients) == 0 {
+	delete(x.clients, cl.s.ID())
+	if len(x.clients) == 0 {
 		x.srv.store.OnChanged(nil)
 		x.keys, x.items, x.bytes = nil, 0, 0
 	}
@@ -105,10 +108,12 @@ func (x *tracking) trim(n int) (more bool) {
 		return false
 	}
 	for name := range x.keys { // in a random order
-		if x.invalidate([]byte(name), 0); !tooMany() {
+		x.invalidate([]byte(name), 0)
+		if !tooMany() {
 			return false
 		}
-		if n--; n <= 0 && x.bytes+8*x.items <= mostTracked {
+		n--
+		if n <= 0 && x.bytes+8*x.items <= mostTracked {
 			break
 		}
 	}
@@ -149,7 +154,8 @@ func (x *tracking) changed(changes []replica.Change) {
 					names = map[listener][][]byte{}
 				}
 				to := listener{cl: cl, prefix: string(c.Name[:n])}
-				if names[to] = append(names[to], c.Name); len(names[to]) == 1 {
+				names[to] = append(names[to], c.Name)
+				if len(names[to]) == 1 {
 					order = append(order, to)
 				}
 			}
@@ -183,7 +189,8 @@ func (x *tracking) invalidate(name []byte, origin int64) {
 		}
 		return true
 	})
-	if x.items += len(ids); len(ids) > 0 {
+	x.items += len(ids)
+	if len(ids) > 0 {
 		x.keys[string(name)] = ids
 		return
 	}
@@ -233,7 +240,8 @@ func (x *tracking) send(cl *client, names [][]byte) {
 	var w *resp.Writer
 	switch {
 	case to == nil:
-		if cl.mark(markRedirectBroken, true); cl.proto.Load() == 3 {
+		cl.mark(markRedirectBroken, true)
+		if cl.proto.Load() == 3 {
 			w = message3("tracking-redir-broken")
 			w.Int(t.redirect)
 			cl.s.Push(w.Bytes(), nil)

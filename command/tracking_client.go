@@ -38,7 +38,8 @@ func cmdClientTracking(c *call) {
 	case on:
 		c.srv.tracking.start(c.cl, t)
 		c.cl.mark(markRedirectBroken, false)
-		if c.s.KeepOrder(true); c.inExec && !c.tracks && !t.broadcast {
+		c.s.KeepOrder(true)
+		if c.inExec && !c.tracks && !t.broadcast {
 			c.srv.tracking.expireAll(c.cl) // the keys of this transaction were not remembered
 		}
 	default:
@@ -68,7 +69,8 @@ func (c *call) trackingOptions() *tracker {
 			if t.redirect != 0 {
 				c.fail("ERR A client can only redirect to a single other client")
 			}
-			if t.redirect = c.intArg(i); c.srv.clients.get(t.redirect) == nil {
+			t.redirect = c.intArg(i)
+			if c.srv.clients.get(t.redirect) == nil {
 				c.fail("ERR The client ID you want redirect to does not exist")
 			}
 		})

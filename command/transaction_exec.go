@@ -104,7 +104,8 @@ func (x *exec) run() {
 		}
 		part := x.queue[:max(n, bit(!first))]
 		x.queue = x.queue[len(part):]
-		if x.call.recheck(part); n > 0 || first {
+		x.call.recheck(part)
+		if n > 0 || first {
 			x.segment(part)
 		} else {
 			x.runOne(&part[0])
@@ -135,7 +136,13 @@ func (x *exec) runOne(q *queued) {
 // next returns the call of a queued command.
 func (x *exec) next(q *queued, keys []int) *call {
 	c := &x.call
-	c.row, c.args, c.keys, c.failed, c.hits, c.misses, c.called = q.row, q.args, keys, false, 0, 0, nil
+	c.row = q.row
+	c.args = q.args
+	c.keys = keys
+	c.failed = false
+	c.hits = 0
+	c.misses = 0
+	c.called = nil
 	c.database = q.database
 	return c
 }
@@ -188,7 +195,8 @@ func (x *exec) claim(part []queued) {
 		} else {
 			database = x.call.srv.selects(q, database)
 		}
-		if x.keys = append(x.keys, keys); x.call.tracks {
+		x.keys = append(x.keys, keys)
+		if x.call.tracks {
 			x.call.track(part[i].row, keys)
 		}
 	}
@@ -226,7 +234,8 @@ func (x *exec) Decide(t *replica.Txn) {
 	defer x.call.orderEvents(t)
 	if !x.begun {
 		changed := func(k check) bool { return t.Version(k.key) != k.version }
-		if x.aborted = slices.ContainsFunc(x.checks, changed); x.aborted {
+		x.aborted = slices.ContainsFunc(x.checks, changed)
+		if x.aborted {
 			w.NullArray()
 			return
 		}
@@ -292,7 +301,10 @@ func (x *exec) finish() {
 		}
 		at = r.end
 		x.next(&x.part[i], nil)
-		c.failed, c.hits, c.misses, c.called = r.failed, r.hits, r.misses, r.called
+		c.failed = r.failed
+		c.hits = r.hits
+		c.misses = r.misses
+		c.called = r.called
 		c.wk.executed(c, r.took, mark)
 	}
 }

@@ -158,7 +158,10 @@ func TestTransactionOutOfMemory(t *testing.T) {
 	n := startNode(t)
 	const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n"
 	const because = "-EXECABORT Transaction discarded because of: OOM command not allowed when used memory > 'maxmemory'.\r\n"
-	b, c, d, e := n.dial(), n.dial(), n.dial(), n.dial()
+	b := n.dial()
+	c := n.dial()
+	d := n.dial()
+	e := n.dial()
 	b.play([]exchange{{"SET x y", "+OK\r\n"}, {"MULTI", "+OK\r\n"}, {"SET k v", "+QUEUED\r\n"}})
 	c.play([]exchange{{"MULTI", "+OK\r\n"}, {"GET k", "+QUEUED\r\n"}})
 	d.play([]exchange{{"MULTI", "+OK\r\n"}, {"SET k v", "+QUEUED\r\n"}})

@@ -81,7 +81,8 @@ func (s *Server) KeepUsers(f File) error {
 		return err
 	}
 	configured := s.users.All()
-	if _, err = s.users.Merge(saved); err != nil {
+	_, err = s.users.Merge(saved)
+	if err != nil {
 		return err
 	}
 	for _, u := range configured {
@@ -114,7 +115,8 @@ func (s *Server) loadUsers(share bool) (acl.Changes, error) {
 		return nil, err
 	}
 	if !slices.ContainsFunc(all, func(u *acl.User) bool { return u.Name == acl.Default }) {
-		if all = append(all, x.catalog.DefaultUser(set.RequirePass)); set.RequirePass == "" {
+		all = append(all, x.catalog.DefaultUser(set.RequirePass))
+		if set.RequirePass == "" {
 			s.log.Warn("the ACL file has no default user, so every client may do everything without a password", "file", x.fileName)
 		}
 	}
@@ -155,7 +157,8 @@ func (s *Server) SharedUsers() []byte { return s.users.Shared() }
 // MergeUsers takes the changes of users that another member has sent, and returns those that were new. It waits
 // for the disk.
 func (s *Server) MergeUsers(changes []byte) (news []byte, err error) {
-	if news, err = s.users.Merge(changes); len(news) > 0 {
+	news, err = s.users.Merge(changes)
+	if len(news) > 0 {
 		s.dropOutlaws(nil)
 		err = errors.Join(err, s.users.saveShared())
 	}

@@ -122,8 +122,15 @@ func (w *worker) newCall(cl *client, args [][]byte) *call {
 	c := &w.call
 	keys, pos, opened := c.keys[:0], c.pos[:0], c.opened[:0]
 	*c = call{} // then set each field, because a literal would be built elsewhere and copied
-	c.args, c.s, c.cl, c.wk, c.srv = args, cl.s, cl, w, w.srv
-	c.view, c.keys, c.pos, c.opened = w.srv.topology.Load(), keys, pos, opened
+	c.args = args
+	c.s = cl.s
+	c.cl = cl
+	c.wk = w
+	c.srv = w.srv
+	c.view = w.srv.topology.Load()
+	c.keys = keys
+	c.pos = pos
+	c.opened = opened
 	return c
 }
 
@@ -281,7 +288,10 @@ func (w *worker) executed(c *call, took time.Duration, mark int) {
 	r := c.row
 	w.samples = append(w.samples, sample{})
 	x := &w.samples[len(w.samples)-1] // filled there, because a copy would cost as much as the rest
-	x.row, x.took, x.hits, x.misses = r, took, c.hits, c.misses
+	x.row = r
+	x.took = took
+	x.hits = c.hits
+	x.misses = c.misses
 	if c.failed {
 		x.failed, x.code = true, errorCodeAt(c.w, mark)
 		if c.called != nil && c.called.counted(c.w.Bytes()[mark:]) {
@@ -310,10 +320,12 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 	if w.srv.coordinator != nil && w.share(c) {
 		return resp.Done
 	}
-	if c.now, c.txn = w.srv.store.Now(c.wall), w.txn; w.srv.coordinator != nil {
+	c.now, c.txn = w.srv.store.Now(c.wall), w.txn
+	if w.srv.coordinator != nil {
 		w.gather(c)
 	}
-	if c.claim(); c.txn.Len() == 0 {
+	c.claim()
+	if c.txn.Len() == 0 {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
 	}
@@ -357,7 +369,8 @@ func (c *call) claim() {
 		c.pos, c.keys = c.row.addKeys(c.txn, c.database, c.args, c.pos, c.keys)
 		c.anchor(c.row.flags, c.database)
 	}
-	if c.own(c.touches(c.row)); c.tracks {
+	c.own(c.touches(c.row))
+	if c.tracks {
 		c.track(c.row, c.keys)
 	}
 }
@@ -398,7 +411,8 @@ func (w *worker) ended(c *call, mark int) {
 	w.dependsOn(c.cl, c.txn.Pos(), c.txn.Writes())
 	w.changed += int64(c.txn.Changes())
 	if err := c.txn.Err(); err != nil {
-		if c.failInstead(mark, c.srv.unmet(err, c.txn, c.s.TLS())); c.called != nil {
+		c.failInstead(mark, c.srv.unmet(err, c.txn, c.s.TLS()))
+		if c.called != nil {
 			c.called.messages = nil
 		}
 		return

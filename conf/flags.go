@@ -33,7 +33,8 @@ func parseFlags(args []string) flags {
 	afterSecret := false // a password with an unquoted space continues in the next argument
 	for first := true; len(args) > 0; first = false {
 		arg := args[0]
-		switch args = args[1:]; {
+		args = args[1:]
+		switch {
 		case arg == "-h" || arg == "--help":
 			return flags{ask: ErrHelp}
 		case arg == "-v" || arg == "--version":

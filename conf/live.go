@@ -118,7 +118,8 @@ func (l *Live) Set(pairs [][2]string) error {
 	}
 	use := func() {}
 	if r := first(targets, func(r *row) bool { return strings.HasPrefix(r.name, "tls-") }); r != nil && l.load != nil {
-		if use, err = l.load(next); err != nil {
+		use, err = l.load(next)
+		if err != nil {
 			return setError(r.name, err.Error())
 		}
 	}

@@ -23,7 +23,10 @@ func TestCheck(t *testing.T) {
 		{[][2]string{{"timeout", "6"}, {"MaxClients", "101"}}, refused},
 		{[][2]string{{"maxclients", "100"}}, ""},
 	} {
-		trySet := func(p [][2]string) error { _, err := l.TrySet(p); return err }
+		trySet := func(p [][2]string) error {
+			_, err := l.TrySet(p)
+			return err
+		}
 		for _, set := range []func([][2]string) error{l.Set, trySet} {
 			before := l.Config()
 			err := set(tt.pairs)

@@ -41,7 +41,8 @@ func TestGet(t *testing.T) {
 	}
 	n := 0
 	for r := range rows(table) {
-		if n++; r.alias != "" {
+		n++
+		if r.alias != "" {
 			n++
 		}
 	}
@@ -81,7 +82,8 @@ func TestSet(t *testing.T) {
 		l := live(t, "")
 		before, calls := l.Config(), 0
 		l.OnChange(func(old, new *Config) {
-			if calls++; old != before || new != l.Config() || old == new {
+			calls++
+			if old != before || new != l.Config() || old == new {
 				t.Errorf("Set(%q): the subscriber saw other configs", tt.pairs)
 			}
 		})

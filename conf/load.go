@@ -68,7 +68,8 @@ func (l *loader) readFile(name, source string, shared *reading) {
 		l.fault(Fault{Source: source, Value: quote(name), Reason: err.Error()})
 		return
 	}
-	if l.cfg.RedisConf = isRedisConf(name, data); !l.cfg.RedisConf {
+	l.cfg.RedisConf = isRedisConf(name, data)
+	if !l.cfg.RedisConf {
 		l.apply(parseFile(name, data))
 		return
 	}

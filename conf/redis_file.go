@@ -24,7 +24,8 @@ func lines(text string) iter.Seq2[int, string] {
 		for number := 1; text != ""; number++ {
 			end := len(text)
 			if i := strings.IndexAny(text, "\r\n"); i >= 0 {
-				if end = i + 1; strings.HasPrefix(text[i:], "\r\n") {
+				end = i + 1
+				if strings.HasPrefix(text[i:], "\r\n") {
 					end++
 				}
 			}
@@ -98,7 +99,8 @@ func (r *reader) include(d directive) {
 	names := []string{pattern}
 	if strings.ContainsAny(d.args[0], "*?[") {
 		var err error
-		if names, err = r.src.Glob(pattern); err != nil {
+		names, err = r.src.Glob(pattern)
+		if err != nil {
 			r.refuse(d, err.Error())
 		}
 		if !isHiddenFile(pattern) { // as in a shell
@@ -117,7 +119,8 @@ func (r *reader) includeFile(d directive, name string) {
 		r.refuse(d, name+" includes itself")
 		return
 	}
-	if r.included++; r.included > maxIncludes {
+	r.included++
+	if r.included > maxIncludes {
 		r.refuse(d, fmt.Sprintf("more than %d files are included", maxIncludes))
 		return
 	}

@@ -94,7 +94,8 @@ func meets(c *Config, key, text string, counts bool) error {
 			return err
 		}
 	case "save":
-		if durable = text != ""; !isSavePoints(strings.Fields(text)) {
+		durable = text != ""
+		if !isSavePoints(strings.Fields(text)) {
 			return errSavePoints
 		}
 	}

@@ -89,12 +89,14 @@ func (f *redisConf) set(r *row, text, workDir string) {
 	at, name := -1, r.redisName()
 	for _, l := range f.lines {
 		if len(l.words) > 0 && r.sharesField(find(l.words[0])) {
-			if at = len(kept); find(l.words[0]) == r {
+			at = len(kept)
+			if find(l.words[0]) == r {
 				name = l.words[0]
 			}
 			continue
 		}
-		if kept = append(kept, l); l.is("include") {
+		kept = append(kept, l)
+		if l.is("include") {
 			at = -1
 		}
 	}

@@ -78,7 +78,8 @@ func edit(data []byte, changed map[string]string) ([]byte, error) {
 	}
 	values := map[string][]byte{} // by key: JSON that has no place in the file yet
 	for key, text := range changed {
-		if values[key], err = storable(find(key), text); err != nil {
+		values[key], err = storable(find(key), text)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -193,8 +193,11 @@ func TestFileRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		l := NewLive(c, Files{
-			Read:    src.ReadFile,
-			Replace: func(_ string, data []byte) error { file = data; return nil },
+			Read: src.ReadFile,
+			Replace: func(_ string, data []byte) error {
+				file = data
+				return nil
+			},
 		})
 		for range 2 {
 			var pairs [][2]string

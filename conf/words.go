@@ -28,7 +28,8 @@ func splitWords(line string) ([]string, error) {
 			end = len(line)
 		}
 		word := line[:end]
-		if line = line[end:]; line != "" && (line[0] == '"' || line[0] == '\'') {
+		line = line[end:]
+		if line != "" && (line[0] == '"' || line[0] == '\'') {
 			quoted, rest, err := cutQuoted(line)
 			if err != nil {
 				return nil, err

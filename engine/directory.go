@@ -77,7 +77,8 @@ func CheckDir[F File](disk FS[F], dir, name string, write bool) (*Format, error)
 	}}
 	text, err := ReadFile(disk, filepath.Join(dir, MarkFile), MarkLimit)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = checkNew(disk, dir, write); err == nil {
+		err = checkNew(disk, dir, write)
+		if err == nil {
 			err = f.mark(FormatPlain)
 		}
 		return f, err
@@ -156,10 +157,12 @@ func ReplaceFile[F File](disk FS[F], dir, name string, write func(io.Writer) err
 	if err != nil {
 		return err
 	}
-	if err = write(f); err == nil {
+	err = write(f)
+	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	err = errors.Join(err, f.Close())
+	if err == nil {
 		err = disk.Rename(path+TempSuffix, path)
 	}
 	if err != nil {

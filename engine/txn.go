@@ -82,7 +82,10 @@ func (t *Txn) Prepare() {
 	t.Old, t.New = t.Old[:n], t.New[:n]
 	clear(t.Old)
 	clear(t.New)
-	t.Err, t.Pos, t.own, t.again = nil, 0, n, false
+	t.Err = nil
+	t.Pos = 0
+	t.own = n
+	t.again = false
 }
 
 // More adds the entry of k to the transaction while Decide runs, and returns its index in Keys, Old
@@ -123,7 +126,10 @@ func (t *Txn) Add(k *Key, ref uint32) (i int, ok bool) {
 	i = len(t.Keys)
 	t.Keys, t.Old, t.New = append(t.Keys, Key{}), append(t.Old, Entry{}), append(t.New, Change{})
 	to, old := &t.Keys[i], &t.Old[i] // setting the fields is faster than copying what was just built
-	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
+	to.Slot = k.Slot
+	to.Space = k.Space
+	to.Hash = k.Hash
+	to.Name = k.Name
 	old.Found, old.Ref, old.Value = true, ref, source.ValueAt(k.Slot, ref)
 	return i, true
 }

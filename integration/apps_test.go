@@ -219,7 +219,8 @@ func testLock(t *testing.T, ctx context.Context, rdb *redis.Client, name string,
 			for range 15 {
 				var token string
 				err := waitUntil(replyTimeout, func() (err error) {
-					if token, err = lock(ctx, rdb, key, time.Minute); err == nil && token == "" {
+					token, err = lock(ctx, rdb, key, time.Minute)
+					if err == nil && token == "" {
 						err = errors.New("another client holds the lock")
 					}
 					return err

@@ -239,7 +239,10 @@ func (w *checkedWriter) write(ctx context.Context, x clientWrite) {
 		x.count, err = w.rdb.Incr(ctx, x.key).Result()
 	}
 	w.load.record(time.Since(began), a, x.key, err)
-	x.began, x.ended, x.acked, x.sent = a.last, never, err == nil, a.done+a.unknown
+	x.began = a.last
+	x.ended = never
+	x.acked = err == nil
+	x.sent = a.done + a.unknown
 	if x.acked {
 		w.load.acked.Add(1)
 		if a.done == 0 {

@@ -183,7 +183,8 @@ func (c *testCluster) sameCopies(keys []string) error {
 			if err != nil {
 				return err
 			}
-			if copies[key]++; copies[key] == 1 {
+			copies[key]++
+			if copies[key] == 1 {
 				first[key] = copied{n.name, v}
 				continue
 			}

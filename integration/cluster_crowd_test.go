@@ -188,7 +188,10 @@ func (l *pipelineLoad) crowdWork(t *testing.T, addr string, round int) {
 		counter := func(client int) int { return client % (len(l.sent) / 2) * (1 + i%2) % len(l.sent) }
 		var counts, sets, gets []frame
 		if err == nil {
-			counts, err = c.do(func(k int) string { l.sent[counter(k)].Add(1); return fmt.Sprint("INCR counter", counter(k)) })
+			counts, err = c.do(func(k int) string {
+				l.sent[counter(k)].Add(1)
+				return fmt.Sprint("INCR counter", counter(k))
+			})
 		}
 		if err == nil {
 			sets, err = c.do(func(k int) string { return fmt.Sprint("SET ", own, k, " v") })

@@ -99,7 +99,10 @@ func TestClusterJoinRefused(t *testing.T) {
 func TestClusterLeaveAndForget(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 4, clusterOptions{longTimeout: true})
-	a, b, leaver, dead := c.nodes[0], c.nodes[1], c.nodes[2], c.nodes[3]
+	a := c.nodes[0]
+	b := c.nodes[1]
+	leaver := c.nodes[2]
+	dead := c.nodes[3]
 	id := leaver.id()
 	checkRefused := func(n *clusterNode, want string, command ...string) {
 		t.Helper()

@@ -167,7 +167,8 @@ func (n *clusterNode) doUntilOK(args ...string) (f frame) {
 // it refused.
 func (n *clusterNode) firstAnswer(args ...string) (f frame, refused int, err error) {
 	err = waitUntil(agreeTimeout, func() (err error) {
-		if f, err = n.do(args...); err != nil {
+		f, err = n.do(args...)
+		if err != nil {
 			return err // it is starting
 		}
 		if refuses(f) {
@@ -196,7 +197,8 @@ func doRoutedOnce(addr string, args ...string) (f frame, err error) {
 		if err != nil {
 			return f, err
 		}
-		if addr = f.movedTo(); addr == "" {
+		addr = f.movedTo()
+		if addr == "" {
 			return f, nil
 		}
 	}
@@ -206,7 +208,8 @@ func doRoutedOnce(addr string, args ...string) (f frame, err error) {
 // doRouted is doRoutedOnce, again and again until the reply is not CLUSTERDOWN.
 func (n *clusterNode) doRouted(args ...string) (f frame, err error) {
 	err = waitUntil(agreeTimeout, func() (err error) {
-		if f, err = doRoutedOnce(n.addr(), args...); err == nil && f.errorCode() == clusterDown {
+		f, err = doRoutedOnce(n.addr(), args...)
+		if err == nil && f.errorCode() == clusterDown {
 			err = fmt.Errorf("the reply to %q is %q", args, f.raw)
 		}
 		return err

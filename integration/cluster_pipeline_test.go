@@ -153,7 +153,8 @@ func (l *pipelineLoad) check(t *testing.T, k int, key string, count, set, get fr
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	id := fmt.Sprint(k, " ", count.str())
-	if l.acked[k].Add(1); l.seen[id] {
+	l.acked[k].Add(1)
+	if l.seen[id] {
 		t.Errorf("LOST WRITE: two clients have got %s", id)
 	}
 	l.seen[id] = true

@@ -117,7 +117,8 @@ func minus(a, b []string) []string {
 	}
 	var out []string
 	for _, s := range a {
-		if count[s]--; count[s] < 0 {
+		count[s]--
+		if count[s] < 0 {
 			out = append(out, s)
 		}
 	}

@@ -67,7 +67,8 @@ func TestMaxClients(t *testing.T) {
 	}
 	// The connection of startNode may still be open.
 	eventually(t, replyTimeout, fmt.Sprintf("%d connections are served", n), func() error {
-		if fill(); len(conns) < n {
+		fill()
+		if len(conns) < n {
 			return fmt.Errorf("%d are", len(conns))
 		}
 		return nil

@@ -137,7 +137,8 @@ func (c *exactClient) lock(key, token string) {
 	}
 	for release := holds || o.inDoubt(); release && !c.l.over.Load() && int(c.l.phase.Load()) == c.phase; {
 		o := c.do("EVAL", unlock, "1", key, token)
-		if release = !o.ok(); holds && o.ok() && o.reply.str() != "1" {
+		release = !o.ok()
+		if holds && o.ok() && o.reply.str() != "1" {
 			c.l.wrong.add("LOST WRITE: %s was taken, and is no longer %s", key, token)
 		}
 		holds = holds && !o.inDoubt()
@@ -155,8 +156,10 @@ func (c *exactClient) disconnect() {
 func (c *exactClient) do(args ...string) *exactOp {
 	for c.conn == nil && !c.l.over.Load() {
 		addrs := *c.l.addrs.Load()
-		if c.conn, _ = dial(addrs[rand.IntN(len(addrs))]); c.conn != nil {
-			if c.conn.timeout = time.Second; c.conn.try("SELECT", strconv.Itoa(c.phase%2)) != nil {
+		c.conn, _ = dial(addrs[rand.IntN(len(addrs))])
+		if c.conn != nil {
+			c.conn.timeout = time.Second
+			if c.conn.try("SELECT", strconv.Itoa(c.phase%2)) != nil {
 				c.disconnect()
 			}
 		}
@@ -169,7 +172,8 @@ func (c *exactClient) do(args ...string) *exactOp {
 	if f, err := c.conn.do(args...); err == nil {
 		o.reply = f
 	}
-	if o.received = time.Since(c.l.began); o.ok() {
+	o.received = time.Since(c.l.began)
+	if o.ok() {
 		c.l.acked.Add(1)
 	} else {
 		c.disconnect()
@@ -310,7 +314,8 @@ var exactModel = porcupine.Model{
 			}
 		default:
 			at, has := slices.BinarySearch(elements, last)
-			if want = "0"; has != (o.args[0] == "SADD") {
+			want = "0"
+			if has != (o.args[0] == "SADD") {
 				want = "1"
 			}
 			if o.args[0] == "SADD" && !has {

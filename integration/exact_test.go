@@ -344,7 +344,8 @@ func TestExactCommands(t *testing.T) {
 		seen := 0
 		for cursor := "0"; ; {
 			f := x.mustDo(t, "SCAN", cursor, "COUNT", "7")
-			if cursor, seen = f.elems[0].str(), seen+len(f.elems[1].elems); cursor == "0" {
+			cursor, seen = f.elems[0].str(), seen+len(f.elems[1].elems)
+			if cursor == "0" {
 				break
 			}
 		}
@@ -433,7 +434,8 @@ func TestOneElementOfAMillion(t *testing.T) {
 		bytes, comparisons = bytes+its, comparisons+begun
 	}
 	// The comparison begins again whenever a node that starts takes the lead.
-	if t.Logf("the repair took %d bytes", bytes); bytes == 0 || bytes > min(comparisons, 4)*16<<10 {
+	t.Logf("the repair took %d bytes", bytes)
+	if bytes == 0 || bytes > min(comparisons, 4)*16<<10 {
 		t.Errorf("the repair took %d bytes in %d comparisons, want at most 16 KB each and 64 KB in all", bytes, comparisons)
 	}
 }

@@ -161,10 +161,12 @@ func (l *expiryLoad) checkKey(n *clusterNode, k *expiringKey, healthy bool) {
 	err := waitUntil(timeout, func() (err error) {
 		wrong = nil
 		sent := time.Now()
-		if f, err = doRoutedOnce(n.addr(), "PTTL", k.key); err != nil || f.isError() {
+		f, err = doRoutedOnce(n.addr(), "PTTL", k.key)
+		if err != nil || f.isError() {
 			return fmt.Errorf("the reply to PTTL %s is %q, error %v", k.key, f.raw, err)
 		}
-		if wrong = k.check(f, sent, time.Now()); f.str() == "-2" {
+		wrong = k.check(f, sent, time.Now())
+		if f.str() == "-2" {
 			return wrong
 		}
 		return nil

@@ -82,7 +82,8 @@ func checkFlippedBit(at int) check {
 		if !f.isError() {
 			return fmt.Sprintf("the reply to RESTORE with a wrong bit %d is %q, want an error", at, f.raw)
 		}
-		if f, err = sub[0].do("DEL", "flip"); err != nil || f.str() != "1" {
+		f, err = sub[0].do("DEL", "flip")
+		if err != nil || f.str() != "1" {
 			return fmt.Sprintf("the reply to DEL is %q, error %v", f.raw, err)
 		}
 		return ""

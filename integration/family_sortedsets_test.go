@@ -62,7 +62,8 @@ func (g *gen) weight() string {
 	if !g.mixed {
 		return s
 	}
-	if s = strings.TrimPrefix(s, "-"); s == "0" {
+	s = strings.TrimPrefix(s, "-")
+	if s == "0" {
 		return "1"
 	}
 	return s

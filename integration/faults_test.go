@@ -33,7 +33,10 @@ func processFaults() []fault {
 		killFault,
 		pauseFault,
 		{"stop and restart", (*clusterNode).stop, (*clusterNode).start, []int{3}},
-		{"kill -9 while paused, and restart", func(n *clusterNode) { n.pause(); n.kill() }, (*clusterNode).start,
+		{"kill -9 while paused, and restart", func(n *clusterNode) {
+			n.pause()
+			n.kill()
+		}, (*clusterNode).start,
 			[]int{5}},
 	}
 }

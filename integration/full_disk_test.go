@@ -37,7 +37,8 @@ func (r *refusedWrites) write(w int) {
 		}
 		if x == nil {
 			var err error
-			if x, err = dial(r.node.addr()); err != nil {
+			x, err = dial(r.node.addr())
+			if err != nil {
 				r.node.t.Error(err)
 				return
 			}

@@ -32,7 +32,10 @@ func (g *gaps) restart() {
 	for i := range g.last {
 		g.last[i] = time.Now()
 	}
-	g.longest, g.good, g.errs, g.lastErr = 0, 0, nil, time.Time{}
+	g.longest = 0
+	g.good = 0
+	g.errs = nil
+	g.lastErr = time.Time{}
 }
 
 // record adds a command that ended at a moment.

@@ -106,7 +106,8 @@ func (l *linearClient) sendOne() {
 	c := l.conns[n]
 	if c == nil {
 		var err error
-		if c, err = dial(n.addr()); err != nil {
+		c, err = dial(n.addr())
+		if err != nil {
 			return // nothing was sent
 		}
 		l.conns[n] = c

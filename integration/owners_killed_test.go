@@ -36,7 +36,8 @@ func (o ownersKilled) forEachKey(command string, do func(i int) error) {
 		})
 	}
 	running.Wait()
-	if wrong.report(o.t); o.t.Failed() {
+	wrong.report(o.t)
+	if o.t.Failed() {
 		o.t.FailNow()
 	}
 }

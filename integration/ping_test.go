@@ -40,7 +40,8 @@ func TestPing(t *testing.T) {
 		{"--help", 0, "Usage: rldb ping"},
 	} {
 		out, errs, code := runBinary(t, append([]string{"ping"}, strings.Fields(test.args)...)...)
-		if out += errs; code != test.code || !strings.Contains(out, test.want) {
+		out += errs
+		if code != test.code || !strings.Contains(out, test.want) {
 			t.Errorf("rldb ping %s exits with %d and prints %q, want code %d and %q", test.args, code, out, test.code,
 				test.want)
 		}

@@ -82,7 +82,8 @@ func choose(g *gen, from []choice) unit {
 	}
 	n := g.IntN(sum)
 	for _, c := range from {
-		if n -= c.weight; n < 0 {
+		n -= c.weight
+		if n < 0 {
 			return c.make(g)
 		}
 	}

@@ -52,7 +52,8 @@ func (p *pair) shrink(f family, units []unit, m *mismatch, proto int, seed uint6
 func cutAfter(units []unit, at int) []unit {
 	n := 0
 	for i, u := range units {
-		if n += len(u); n > at {
+		n += len(u)
+		if n > at {
 			return append([]unit(nil), units[:i+1]...)
 		}
 	}

@@ -59,7 +59,8 @@ func openPty() (*os.File, string, error) {
 	var number int
 	var failed error
 	err = conn.Control(func(fd uintptr) {
-		if failed = unix.IoctlSetPointerInt(int(fd), unix.TIOCSPTLCK, 0); failed != nil {
+		failed = unix.IoctlSetPointerInt(int(fd), unix.TIOCSPTLCK, 0)
+		if failed != nil {
 			return
 		}
 		number, failed = unix.IoctlGetInt(int(fd), unix.TIOCGPTN)

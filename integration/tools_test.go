@@ -61,7 +61,8 @@ func TestInfoLikeRedis(t *testing.T) {
 			must(t, mustDial(t, addr).send(appendCommand(nil, strings.Fields(command)...)))
 		}
 		eventually(t, replyTimeout, "three clients wait", func() error {
-			if infos[i] = infoBySection(t, c); infos[i]["Clients blocked_clients"] != "3" {
+			infos[i] = infoBySection(t, c)
+			if infos[i]["Clients blocked_clients"] != "3" {
 				return errors.New(infos[i]["Clients blocked_clients"] + " do")
 			}
 			return nil

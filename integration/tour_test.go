@@ -147,7 +147,8 @@ func (c *tour) runRow(part, commands, expected string) {
 		printed := logged
 		for _, command := range list {
 			out, err := c.run(command)
-			if printed += out; err != nil {
+			printed += out
+			if err != nil {
 				return fmt.Errorf("%s: %w\n%s", command, err, out)
 			}
 		}

@@ -134,7 +134,8 @@ func mustBeEqual(t *testing.T, got, want map[string]string) {
 		a, _ := strconv.ParseInt(value, 10, 64)
 		b, _ := strconv.ParseInt(got[name], 10, 64)
 		if near := strings.Contains(name, "PEXPIRETIME") && a > 0 && max(a-b, b-a) < 100; got[name] != value && !near {
-			if wrong++; wrong < 10 {
+			wrong++
+			if wrong < 10 {
 				t.Errorf("%s is %.200q, want %.200q", name, got[name], value)
 			}
 		}
@@ -411,7 +412,8 @@ func TestMoveAndBackUp(t *testing.T) {
 	c.nodes[2].mustDo("FUNCTION", "LOAD", strings.NewReplacer("sample", "other", "answer", "alone").Replace(sampleLibrary))
 	c.nodes[1].kill() // one may be away
 	second := mustMove(t, 0, "backup", dir, "--from", url)
-	if t.Log(second); !strings.Contains(second, "deleted: 2") {
+	t.Log(second)
+	if !strings.Contains(second, "deleted: 2") {
 		t.Error("the second back-up has not noted two deletions")
 	}
 	stop()

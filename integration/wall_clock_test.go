@@ -112,5 +112,8 @@ func (w *wallClock) setAgainAndAgain(interval time.Duration, next func(i int) ti
 			}
 		}
 	}()
-	return func() { close(quit); <-ended }
+	return func() {
+		close(quit)
+		<-ended
+	}
 }

@@ -168,7 +168,8 @@ func (v *verdict) checkCounter(key string, history []clientWrite, f finalValue) 
 	var n int64
 	if f.exists {
 		var err error
-		if n, err = strconv.ParseInt(f.get, 10, 64); err != nil {
+		n, err = strconv.ParseInt(f.get, 10, 64)
+		if err != nil {
 			v.addWrong(key, "the counter is %.100q, want a number", f.get)
 			return
 		}

@@ -63,7 +63,8 @@ func bitToHex(s *State, l *vm.LState) int {
 	if n < 0 {
 		n, verb = -n, "%0*X"
 	}
-	if n = min(n, 8); n <= 0 {
+	n = min(n, 8)
+	if n <= 0 {
 		return pushString(l, "")
 	}
 	return pushString(l, fmt.Sprintf(verb, n, uint64(a)&(1<<(4*n)-1)))

@@ -65,7 +65,8 @@ func (c *constants) onlyIndexed(table string) bool {
 	}
 	text, found := c.text, true
 	for yes = true; yes; {
-		if _, text, found = strings.Cut(text, table); !found {
+		_, text, found = strings.Cut(text, table)
+		if !found {
 			break
 		}
 		yes = strings.HasPrefix(text, ".") || strings.HasPrefix(text, "[")

@@ -16,7 +16,8 @@ func stringFormat(s *State, l *vm.LState) int {
 	var out bytes.Buffer
 	for arg := 2; ; arg++ {
 		var found bool
-		if format, found = copyText(&out, format); !found {
+		format, found = copyText(&out, format)
+		if !found {
 			break
 		}
 		form := verbForm(l, format)

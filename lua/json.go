@@ -158,8 +158,15 @@ var jsonEscapes = func() (all [256]string) {
 	for c := range 32 {
 		all[c] = `\u00` + string(hex[c>>4]) + string(hex[c&15])
 	}
-	all['\b'], all['\t'], all['\n'], all['\f'], all['\r'] = `\b`, `\t`, `\n`, `\f`, `\r`
-	all['"'], all['\\'], all['/'], all[127] = `\"`, `\\`, `\/`, `\u007f`
+	all['\b'] = `\b`
+	all['\t'] = `\t`
+	all['\n'] = `\n`
+	all['\f'] = `\f`
+	all['\r'] = `\r`
+	all['"'] = `\"`
+	all['\\'] = `\\`
+	all['/'] = `\/`
+	all[127] = `\u007f`
 	return all
 }()
 
@@ -167,7 +174,8 @@ var jsonEscapes = func() (all [256]string) {
 const mostNested = 3999
 
 func (w *jsonWriter) table(t *vm.LTable) {
-	if w.depth++; w.depth > min(w.s.json.encodeDepth, mostNested) {
+	w.depth++
+	if w.depth > min(w.s.json.encodeDepth, mostNested) {
 		w.l.RaiseError("Cannot serialise, excessive nesting (%d)", w.depth)
 	}
 	if n := w.arrayLen(t); n > 0 {

@@ -17,7 +17,8 @@ func jsonDecode(s *State, l *vm.LState) int {
 	}
 	r.next()
 	v := r.value()
-	if r.next(); r.token != jsonEnd {
+	r.next()
+	if r.token != jsonEnd {
 		r.fail("the end")
 	}
 	l.Push(v)
@@ -154,7 +155,8 @@ func numberLen(text string) int {
 		return 0
 	}
 	if end := n; n < len(text) && strings.IndexByte(exponent, text[n]) >= 0 {
-		if n++; n < len(text) && (text[n] == '-' || text[n] == '+') {
+		n++
+		if n < len(text) && (text[n] == '-' || text[n] == '+') {
 			n++
 		}
 		if !skip("0123456789") {
@@ -180,7 +182,8 @@ func (r *jsonReader) readString() {
 			return
 		case '\\':
 			var bad jsonToken
-			if out, bad = r.readEscape(out); bad != "" {
+			out, bad = r.readEscape(out)
+			if bad != "" {
 				r.token, r.from = bad, r.at
 				return
 			}
@@ -260,7 +263,8 @@ func (r *jsonReader) value() vm.LValue {
 	case jsonString, jsonNumber, jsonTrueFalse, jsonNull:
 		return r.v
 	case jsonObject, jsonArray:
-		if r.depth++; r.depth > min(r.s.json.decodeDepth, mostNested) {
+		r.depth++
+		if r.depth > min(r.s.json.decodeDepth, mostNested) {
 			r.l.RaiseError("Found too many nested data structures (%d) at character %d", r.depth, r.from+1)
 		}
 		t := r.s.l.NewTable()
@@ -283,12 +287,14 @@ func (r *jsonReader) object(t *vm.LTable) {
 			r.fail("object key string")
 		}
 		key := r.v
-		if r.next(); r.token != jsonColon {
+		r.next()
+		if r.token != jsonColon {
 			r.fail("colon")
 		}
 		r.next()
 		t.RawSet(key, r.value())
-		if r.next(); r.token == jsonObjectEnd {
+		r.next()
+		if r.token == jsonObjectEnd {
 			return
 		}
 		if r.token != jsonComma {
@@ -302,7 +308,8 @@ func (r *jsonReader) array(t *vm.LTable) {
 	r.next()
 	for i := 1; r.token != jsonArrayEnd || i > 1; i++ {
 		t.RawSetInt(i, r.value())
-		if r.next(); r.token == jsonArrayEnd {
+		r.next()
+		if r.token == jsonArrayEnd {
 			return
 		}
 		if r.token != jsonComma {

@@ -132,15 +132,18 @@ func (s *State) namedArguments(l *vm.LState, t *vm.LTable) (f Function, callback
 		text, isText := toString(v)
 		switch name, _ := toString(k); name {
 		case "function_name":
-			if f.Name = text; !isText {
+			f.Name = text
+			if !isText {
 				s.refuseCall(l, "function_name argument given to redis.register_function must be a string")
 			}
 		case "description":
-			if f.Description = text; !isText {
+			f.Description = text
+			if !isText {
 				s.refuseCall(l, "description argument given to redis.register_function must be a string")
 			}
 		case "callback":
-			if callback = v; v.Type() != vm.LTFunction {
+			callback = v
+			if v.Type() != vm.LTFunction {
 				s.refuseCall(l, "callback argument given to redis.register_function must be a function")
 			}
 		case "flags":

@@ -52,7 +52,12 @@ const (
 
 // begin prepares the meter for a script.
 func (m *meter) begin(limit time.Duration, late error) {
-	m.left, m.every, m.stop, m.fresh, m.before, m.at = instructions, instructions, nil, 0, 0, 0
+	m.left = instructions
+	m.every = instructions
+	m.stop = nil
+	m.fresh = 0
+	m.before = 0
+	m.at = 0
 	m.began, m.limit, m.late = time.Now(), limit, late
 	m.killed.Store(false)
 }
@@ -65,7 +70,8 @@ var ended = func() chan struct{} {
 
 // Done implements context.Context. It returns nil, which blocks, as long as the script may go on.
 func (m *meter) Done() <-chan struct{} {
-	if m.left--; m.left > 0 || m.look() {
+	m.left--
+	if m.left > 0 || m.look() {
 		return nil
 	}
 	return ended
@@ -121,7 +127,8 @@ func (m *meter) grow(l *vm.LState, n int) {
 	if n < 0 || n > MaxMemory {
 		m.stop = ErrMemory
 	}
-	if m.fresh += n; m.fresh > freshPerHeap {
+	m.fresh += n
+	if m.fresh > freshPerHeap {
 		m.measure()
 	}
 	if m.stop != nil {

@@ -62,7 +62,8 @@ func parseNumber(s string) (f float64, ok bool) {
 		if strings.Trim(lower[2:], "0123456789abcdef.p+-") != "" {
 			return 0, false
 		}
-		if digits = lower; !strings.Contains(lower, "p") {
+		digits = lower
+		if !strings.Contains(lower, "p") {
 			digits += "p0"
 		}
 	case strings.Trim(lower, "0123456789.e+-") != "":

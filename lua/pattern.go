@@ -25,7 +25,8 @@ const (
 func (m *matcher) fail(why string) { m.l.RaiseError("%s", why) }
 
 func (m *matcher) step() {
-	if m.steps++; m.steps&255 == 0 {
+	m.steps++
+	if m.steps&255 == 0 {
 		m.s.meter.spend(m.l, 256)
 	}
 }
@@ -48,7 +49,8 @@ func (m *matcher) find(from, p int, anchored bool) (start, end int) {
 // match matches the pattern from position p on with the string from position at on. It returns the
 // end of the match, or -1.
 func (m *matcher) match(at, p int) int {
-	if m.depth++; m.depth > maxPattern {
+	m.depth++
+	if m.depth > maxPattern {
 		m.fail("pattern too complex")
 	}
 	end := m.matchHere(at, p)
@@ -79,7 +81,8 @@ func (m *matcher) matchHere(at, p int) int {
 			at, p = m.again(at, m.pat[p+1]), p+2
 		default:
 			var done bool
-			if at, p, done = m.item(at, p); done {
+			at, p, done = m.item(at, p)
+			if done {
 				return at
 			}
 		}
@@ -194,7 +197,8 @@ func (m *matcher) balanced(at, p int) int {
 		m.step()
 		switch m.src[i] {
 		case m.pat[p+1]:
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				return i + 1
 			}
 		case m.pat[p]:
@@ -283,14 +287,16 @@ func (m *matcher) single(c byte, p, end int) bool {
 // inSet reports whether a character is in the set at positions p to end of the pattern.
 func (m *matcher) inSet(c byte, p, end int) bool {
 	last, found := end-1, true
-	if p++; m.pat[p] == '^' {
+	p++
+	if m.pat[p] == '^' {
 		found = false
 		p++
 	}
 	for ; p < last; p++ {
 		switch {
 		case m.pat[p] == '%':
-			if p++; inClass(c, m.pat[p]) {
+			p++
+			if inClass(c, m.pat[p]) {
 				return found
 			}
 		case m.pat[p+1] == '-' && p+2 < last:

@@ -177,7 +177,8 @@ func redisCheckACL(s *State, l *vm.LState) int {
 		return s.answer(l, s.failed(wrong), true)
 	}
 	allowed, known := s.host.Allows(s.words)
-	if clear(s.words); !known {
+	clear(s.words)
+	if !known {
 		return s.answer(l, s.failed("ERR Invalid command passed to redis.acl_check_cmd()"), true)
 	}
 	l.Push(vm.LBool(allowed))

@@ -143,7 +143,8 @@ func (w *resultWriter) write(v vm.LValue) error {
 	case vm.LBool:
 		w.bool(bool(v))
 	case *vm.LTable:
-		if w.depth++; w.depth > maxResult {
+		w.depth++
+		if w.depth > maxResult {
 			return &Error{Text: "ERR reached lua stack limit"}
 		}
 		err := w.table(w.s.behind(v))

@@ -65,7 +65,8 @@ func at[N ast.PositionHolder](node N, line int) N {
 
 // enter counts a level of the tree. It returns false if there are too many.
 func (r *rewriter) enter() bool {
-	if r.depth++; r.depth > maxSyntax {
+	r.depth++
+	if r.depth > maxSyntax {
 		r.tooDeep = true
 	}
 	return !r.tooDeep
@@ -96,7 +97,10 @@ func assignment(s *ast.AssignStmt) ast.Stmt {
 	case *ast.Comma3Expr:
 		direct = direct && !e.AdjustRet
 	}
-	isName := func(e ast.Expr) bool { _, ok := e.(*ast.IdentExpr); return ok }
+	isName := func(e ast.Expr) bool {
+		_, ok := e.(*ast.IdentExpr)
+		return ok
+	}
 	if direct || !slices.ContainsFunc(s.Lhs, isName) {
 		return s
 	}
@@ -151,7 +155,8 @@ func (r *rewriter) inner(stmts []ast.Stmt, exprs ...*ast.Expr) {
 // the body's outermost block. So a body with a break and a function begins with such a closure, which is never made.
 func (r *rewriter) loop(stmts *[]ast.Stmt, exprs ...*ast.Expr) {
 	breaks, functions := r.breaks, r.functions
-	if r.inner(*stmts, exprs...); r.breaks == breaks || r.functions == functions || len(*stmts) == 0 {
+	r.inner(*stmts, exprs...)
+	if r.breaks == breaks || r.functions == functions || len(*stmts) == 0 {
 		return
 	}
 	const name = "(captured)"
@@ -299,7 +304,8 @@ func (r *rewriter) loopNumber(e ast.Expr, what string) ast.Expr {
 	if e == nil {
 		return nil
 	}
-	if e = r.expr(e); isNumber(e) {
+	e = r.expr(e)
+	if isNumber(e) {
 		return e
 	}
 	return r.call(loopNumberName, e.Line(), e, at(&ast.StringExpr{Value: what}, e.Line()))

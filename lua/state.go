@@ -164,7 +164,10 @@ func (s *State) Kill() { s.meter.killed.Store(true) }
 // Run runs a script, and writes its result to r.Out. It returns an *Error if the script has failed,
 // and another error if something has ended it.
 func (s *State) Run(r *Run) error {
-	s.host, s.running, s.proto, s.json = r.Host, r.Script, 2, defaultJSON
+	s.host = r.Host
+	s.running = r.Script
+	s.proto = 2
+	s.json = defaultJSON
 	s.random = random(r.Seed) & (1<<48 - 1)
 	if r.Function != "" {
 		library, err := s.register(r.Script, r.Limit, r.Late)

@@ -204,7 +204,8 @@ func stringGmatch(s *State, l *vm.LState) int {
 			at = len(m.src) + 1
 			return 0
 		}
-		if at = end; start == end {
+		at = end
+		if start == end {
 			at++
 		}
 		return m.pushCaptures(start, end, true)

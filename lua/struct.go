@@ -52,7 +52,8 @@ func (f *layout) next(at int) bool {
 	case 'l', 'L', 'T', 'd':
 		f.size = 8
 	case 'i', 'I':
-		if f.size = f.number(4); f.size > maxInteger {
+		f.size = f.number(4)
+		if f.size > maxInteger {
 			f.l.RaiseError("integral size %d is larger than limit of %d", f.size, maxInteger)
 		}
 	case 'c':
@@ -92,7 +93,8 @@ func (f *layout) option() {
 	case '<':
 		f.big = false
 	case '!':
-		if f.align = f.number(8); f.align <= 0 || f.align&(f.align-1) != 0 {
+		f.align = f.number(8)
+		if f.align <= 0 || f.align&(f.align-1) != 0 {
 			f.l.RaiseError("alignment %d is not a power of 2", f.align)
 		}
 	default:

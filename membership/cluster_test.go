@@ -146,7 +146,10 @@ func (w *world) openAt(o Options) *Node {
 	})
 	var beating sync.WaitGroup
 	beating.Go(func() { w.heartbeats(n.ctx, addr, n) })
-	w.t.Cleanup(func() { w.close(addr, n); beating.Wait() })
+	w.t.Cleanup(func() {
+		w.close(addr, n)
+		beating.Wait()
+	})
 	return n
 }
 

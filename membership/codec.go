@@ -66,7 +66,8 @@ func decodeMessage(b []byte) (m message, err error) {
 	if len(b) > maxMessage {
 		return m, fmt.Errorf("%w: a message of %d bytes", wire.ErrMalformed, len(b))
 	}
-	if b, err = unseal(b); err == nil {
+	b, err = unseal(b)
+	if err == nil {
 		err = wire.Decode(b, m.code)
 	}
 	return m, err

@@ -27,7 +27,11 @@ func TestFormatsStayTheSame(t *testing.T) {
 	older, newer := change.Ballot{Round: 2, By: ring.ID{6}}, change.Ballot{Round: 3, By: ring.ID{5}}
 	header := message{sender: ring.ID{1}, cluster: ring.ID{2}, state: s, digest: s.digest()}
 	header.vote = change.Message{Kind: change.Promise, Number: 4, Ballot: newer, Accepted: older, Value: s.decision}
-	of := func(k kind) []byte { m := header; m.kind = k; return m.encode() }
+	of := func(k kind) []byte {
+		m := header
+		m.kind = k
+		return m.encode()
+	}
 	saved := snapshot{self: ring.ID{1}, cluster: ring.ID{2}, name: "x", parted: true, state: s}
 	saved.voter = change.Voter{Number: 4, Promised: newer, Accepted: older, Value: s.decision}
 	for _, test := range []struct {

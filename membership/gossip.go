@@ -69,7 +69,8 @@ func (g *gossip) begin(self, cluster ring.ID) error {
 		RetransmitMult: config.RetransmitMult, NumNodes: func() int { return max(int(s.instances.Load()), 1) },
 	}
 	var err error
-	if s.list, err = memberlist.Create(config); err == nil {
+	s.list, err = memberlist.Create(config)
+	if err == nil {
 		g.current.Store(s)
 	}
 	return err
@@ -102,7 +103,8 @@ func (g *gossip) send(ctx context.Context, addr string, msg []byte, reliably boo
 	}
 	if to == nil {
 		var err error
-		if to, err = g.book.find(ctx, addr); err != nil {
+		to, err = g.book.find(ctx, addr)
+		if err != nil {
 			return err
 		}
 	}
@@ -202,7 +204,8 @@ func (s *session) notify(name string, alive bool) {
 	if alive && len(names) < maxInstances {
 		names = append(names, name)
 	}
-	if s.alive[id] = names; len(names) == 0 {
+	s.alive[id] = names
+	if len(names) == 0 {
 		delete(s.alive, id)
 	}
 	s.report(id)

@@ -36,7 +36,8 @@ func TestStreamBudget(t *testing.T) {
 		if n > maxStreamBytes {
 			t.Fatalf("one stream sent %d bytes", n)
 		}
-		if total += n; len(open) > 1+maxStreamsBytes/maxStreamBytes {
+		total += n
+		if len(open) > 1+maxStreamsBytes/maxStreamBytes {
 			break
 		}
 	}

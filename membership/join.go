@@ -100,7 +100,8 @@ const (
 // when it returns.
 func (n *Node) exchange(ctx context.Context, addr string) (err error) {
 	for range exchangeTries {
-		if err = n.gossip.connect(ctx, addr); err == nil || ctx.Err() != nil {
+		err = n.gossip.connect(ctx, addr)
+		if err == nil || ctx.Err() != nil {
 			break
 		}
 	}

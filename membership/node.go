@@ -57,7 +57,8 @@ func Open(o Options) (*Node, error) {
 		}
 		file = system.File(filepath.Join(o.Dir, fileName))
 		var err error
-		if saved, err = load(file); err != nil {
+		saved, err = load(file)
+		if err != nil {
 			return nil, err
 		}
 		if !saved.self.IsZero() && saved.name != o.Name {
@@ -70,7 +71,8 @@ func Open(o Options) (*Node, error) {
 		background: background{running: map[string]bool{}},
 	}
 	var err error
-	if n.gossip, err = newGossip(n); err != nil {
+	n.gossip, err = newGossip(n)
+	if err != nil {
 		return nil, err
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())

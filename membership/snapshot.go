@@ -67,7 +67,8 @@ func decodeSnapshot(b []byte) (s snapshot, err error) {
 	case !found || version != "2" && version != "3" && version != "4":
 		return s, fmt.Errorf("%w: not a member map of this version", wire.ErrMalformed)
 	}
-	if b, err = unseal(b); err == nil {
+	b, err = unseal(b)
+	if err == nil {
 		err = wire.Decode(b[len(magic)+1:], func(c *wire.Coder) {
 			c.Version = version[0] - '0'
 			s.code(c)

@@ -183,7 +183,8 @@ func parse(text string) (map[string]*family, error) {
 		line := lines[i]
 		if rest, ok := strings.CutPrefix(line, "# HELP "); ok {
 			name, help, _ := strings.Cut(rest, " ")
-			if i++; i == len(lines) {
+			i++
+			if i == len(lines) {
 				return nil, fmt.Errorf("%q has no TYPE", line)
 			}
 			kind, ok := strings.CutPrefix(lines[i], "# TYPE "+name+" ")

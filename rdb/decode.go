@@ -62,7 +62,8 @@ func (in *input) strings(n int) (all [][]byte) {
 func (in *input) sortedSet(text bool) Value {
 	v := Value{Type: SortedSet}
 	for range in.each {
-		if v.Items = append(v.Items, in.string()); text {
+		v.Items = append(v.Items, in.string())
+		if text {
 			v.Scores = append(v.Scores, in.textScore())
 		} else {
 			v.Scores = append(v.Scores, math.Float64frombits(in.uint64()))

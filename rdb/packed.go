@@ -32,7 +32,8 @@ const endMark = 255
 
 // more reports whether another item follows. The end must be the last byte.
 func (c *cursor) more() bool {
-	if c.bad = c.bad || len(c.b) == 0 || c.b[0] == endMark && len(c.b) > 1; c.bad {
+	c.bad = c.bad || len(c.b) == 0 || c.b[0] == endMark && len(c.b) > 1
+	if c.bad {
 		return false
 	}
 	return c.b[0] != endMark
@@ -46,7 +47,8 @@ type unpacker func(c *cursor, items [][]byte) [][]byte
 // unpack reads a string, and appends its items.
 func (in *input) unpack(items [][]byte, f unpacker) [][]byte {
 	c := cursor{b: in.string()}
-	if items = f(&c, items); c.bad {
+	items = f(&c, items)
+	if c.bad {
 		in.fail("a packed collection is damaged")
 	}
 	return items

@@ -38,7 +38,8 @@ func (v *Value) append(b []byte) []byte {
 		b = appendNumber(b, uint64(len(v.Items)))
 	}
 	for i, x := range v.Items {
-		if b = appendString(b, x); v.Type == SortedSet {
+		b = appendString(b, x)
+		if v.Type == SortedSet {
 			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(v.Scores[i]))
 		}
 	}
@@ -49,7 +50,8 @@ func (v *Value) append(b []byte) []byte {
 func Dump(values ...*Value) (b []byte) {
 	version := uint16(9) // Redis 5 reads that
 	for _, v := range values {
-		if b = v.append(slices.Grow(b, v.Size()+2*payloadFoot)); v.Type == Stream || v.Type == Library {
+		b = v.append(slices.Grow(b, v.Size()+2*payloadFoot))
+		if v.Type == Stream || v.Type == Library {
 			version = written
 		}
 	}

@@ -101,7 +101,8 @@ func TestEncodings(t *testing.T) {
 		if k.Log != nil {
 			got += fmt.Sprint(" ", *k.Log)
 		}
-		if got = strings.TrimSpace(got + " " + k.Lost); got != x.want {
+		got = strings.TrimSpace(got + " " + k.Lost)
+		if got != x.want {
 			t.Errorf("%q is\n%s, want\n%s", x.value, got, x.want)
 		}
 		for n := range len(file) {
@@ -179,7 +180,8 @@ func TestRoundTrip(t *testing.T) {
 			if got, err := Restore(Dump(&v), 0); err != nil || !reflect.DeepEqual(got, v) || !got.Equal(&v) {
 				t.Fatalf("the payload is restored as another value: %v", err)
 			}
-			if want = append(want, k); w.Key(k.Database, k.Name, k.ExpireAt, Dump(&v)) != nil {
+			want = append(want, k)
+			if w.Key(k.Database, k.Name, k.ExpireAt, Dump(&v)) != nil {
 				t.Fatal("a key cannot be written")
 			}
 		}

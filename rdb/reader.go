@@ -31,7 +31,8 @@ func Begins(b []byte) bool { return len(b) >= len(magic) && string(b[:len(magic)
 
 func (r *Reader) head() {
 	b := r.in.fixed(len(magic) + 4)
-	switch r.version, _ = strconv.Atoi(string(b[len(magic):])); {
+	r.version, _ = strconv.Atoi(string(b[len(magic):]))
+	switch {
 	case !Begins(b) || r.version < 1:
 		r.in.fail("it begins with %q, not with %s and a version", b, magic)
 	case r.version > newest:
@@ -57,7 +58,8 @@ func (r *Reader) Next() (*Key, error) {
 			r.note(op, k)
 		default:
 			k.Database, k.Name = r.database, in.string()
-			if k.Value = in.value(op, r.now()); in.err != nil {
+			k.Value = in.value(op, r.now())
+			if in.err != nil {
 				in.err = fmt.Errorf("key %.100q: %w", k.Name, in.err)
 			}
 			return k, in.err

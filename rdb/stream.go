@@ -34,7 +34,8 @@ func (in *input) stream(encoding byte) *Log {
 		}
 	}
 	in.number() // the length, which Redis 5 could get wrong
-	if l.Last, l.Added = in.id(), int64(len(l.Entries)); encoding != asStream1 {
+	l.Last, l.Added = in.id(), int64(len(l.Entries))
+	if encoding != asStream1 {
 		in.id() // of the first entry
 		l.MaxDeleted, l.Added = in.id(), int64(in.number())
 	}
@@ -103,7 +104,8 @@ func (b *block) entries(to []Entry, base ID) []Entry {
 				e.Fields = append(e.Fields, names[i], value)
 			}
 		}
-		if b.bad = b.bad || len(e.Fields) == 0; flags&deleted == 0 {
+		b.bad = b.bad || len(e.Fields) == 0
+		if flags&deleted == 0 {
 			to = append(to, e)
 		}
 	}
@@ -119,7 +121,8 @@ func (in *input) group(encoding byte) Group {
 		g.Pending = append(g.Pending, Pending{ID: rawID(in.fixed(16)), Consumer: -1, Time: int64(in.uint64()), Count: int64(in.number())})
 	}
 	for range in.each {
-		if g.Consumers = append(g.Consumers, Consumer{in.string(), int64(in.uint64())}); encoding == asStream3 {
+		g.Consumers = append(g.Consumers, Consumer{in.string(), int64(in.uint64())})
+		if encoding == asStream3 {
 			in.uint64() // when it last got an entry
 		}
 		for range in.each {
@@ -197,7 +200,8 @@ func appendBlock(b []byte, entries []Entry) []byte {
 			p.int(0)
 		}
 		p.int(int64(e.ID.Ms - base.Ms))
-		if p.int(int64(e.ID.Seq - base.Seq)); !shares {
+		p.int(int64(e.ID.Seq - base.Seq))
+		if !shares {
 			p.int(int64(len(e.Fields) / 2))
 		}
 		for i, s := range e.Fields {

@@ -125,13 +125,15 @@ func (w *Versioned) decodeVersioned(b []byte) bool {
 		return false
 	}
 	var ok bool
-	if w.Vector, b, ok = decodeVector(w.Vector, b, int(entries)); !ok {
+	w.Vector, b, ok = decodeVector(w.Vector, b, int(entries))
+	if !ok {
 		return false
 	}
 	if values > uint64(len(b)/minValueHead) {
 		return false
 	}
-	if b, ok = w.decodeHeads(b, int(values)); !ok {
+	b, ok = w.decodeHeads(b, int(values))
+	if !ok {
 		return false
 	}
 	for i := range w.Values {
@@ -149,7 +151,8 @@ func (w *Versioned) decodeHeads(b []byte, n int) (rest []byte, ok bool) {
 	for i := range n {
 		var v Value
 		var length uint64
-		if v, length, b, ok = w.decodeValueHead(b); !ok {
+		v, length, b, ok = w.decodeValueHead(b)
+		if !ok {
 			return nil, false
 		}
 		if i > 0 && v.Dot.Compare(w.Values[i-1].Dot) >= 0 {

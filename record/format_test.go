@@ -140,7 +140,10 @@ func FuzzDecodeVersioned(f *testing.F) {
 func TestDecodeIntoKeepsMemory(t *testing.T) {
 	one := Versioned{Vector{{1, 4}, {2, 6}}, []Value{NewValue([]byte("value"), 0)}}
 	one.Values[0].Dot = Dot{1, 4}
-	b, dst, w, m := one.Append(nil), make([]byte, 0, 256), Versioned{}, Versioned{}
+	b := one.Append(nil)
+	dst := make([]byte, 0, 256)
+	w := Versioned{}
+	m := Versioned{}
 	n := testing.AllocsPerRun(100, func() {
 		if err := w.Decode(b); err != nil {
 			t.Fatal(err)

@@ -182,7 +182,8 @@ func (w *world) shorten() {
 		all = pair{Merge(&all.whole, &p.whole), all.twin.merge(p.twin)}
 	}
 	for i := range w.replicas {
-		if w.replicas[i] = all; rapid.Bool().Draw(w.t, "shortened") && all.whole.Spent() > 1 {
+		w.replicas[i] = all
+		if rapid.Bool().Draw(w.t, "shortened") && all.whole.Spent() > 1 {
 			w.replicas[i].whole = all.whole.Shortened()
 		}
 		w.replicas[i].check(w.t)

@@ -81,7 +81,8 @@ func AppendHead(dst []byte, r *Record) []byte {
 
 // Decode decodes a record. It does not check the value's checksum: see Verify.
 func Decode(b []byte) (r Record, err error) {
-	if err = r.Decode(b); err != nil {
+	err = r.Decode(b)
+	if err != nil {
 		return Record{}, err
 	}
 	return r, nil

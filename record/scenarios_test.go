@@ -108,7 +108,8 @@ func TestConcurrentSetWinsOverDel(t *testing.T) {
 		t.Fatalf("the DEL is told of %v", got)
 	}
 	m = m.Delete(Dot{2, 51}) // reissued after the merge
-	if m = Merge(&m, &set); len(m.Values) != 0 || m.IsZero() {
+	m = Merge(&m, &set)
+	if len(m.Values) != 0 || m.IsZero() {
 		t.Fatalf("%+v is no tombstone", m)
 	}
 }
@@ -142,7 +143,8 @@ func TestWinnerIsTheGreatestEvenExpired(t *testing.T) {
 	if cut.Winner(0) != nil || cut.Verify() != nil {
 		t.Fatal("a cut value is answered")
 	}
-	if _, changed = cut.CutExpired(100); changed {
+	_, changed = cut.CutExpired(100)
+	if changed {
 		t.Fatal("cut twice")
 	}
 }

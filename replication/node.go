@@ -160,7 +160,8 @@ func (n *Node) progressed() {
 
 // Start starts repair and the logs.
 func (n *Node) Start() {
-	if n.repair.Start(); n.logs != nil {
+	n.repair.Start()
+	if n.logs != nil {
 		n.logs.Start()
 	}
 }
@@ -210,7 +211,8 @@ func (n *Node) Publish(to ring.ID, channel, message []byte) {
 
 // MemberDown must be called when a member does not answer this node any more.
 func (n *Node) MemberDown(id ring.ID) {
-	if n.repair.MemberDown(id); n.logs != nil {
+	n.repair.MemberDown(id)
+	if n.logs != nil {
 		n.logs.MemberDown()
 		n.logs.ContactLost(id)
 	}

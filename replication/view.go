@@ -51,7 +51,8 @@ func (n *Node) SetView(v *View) {
 	if v.Moving {
 		out.Next = o.next
 	}
-	if n.repair.SetView(out); n.logs == nil {
+	n.repair.SetView(out)
+	if n.logs == nil {
 		return
 	}
 	primary := v.Primary

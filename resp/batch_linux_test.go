@@ -8,7 +8,8 @@ func TestPipelinesAreReadWhole(t *testing.T) {
 		var r reads
 		for range 6 {
 			first := min(size, r.room(leastInput))
-			if r.note(first); first < size {
+			r.note(first)
+			if first < size {
 				r.note(size - first)
 			}
 		}

@@ -30,7 +30,8 @@ func newCrew(srv *Server, n int, adapt bool) (*crew, error) {
 		if err == nil {
 			c.loops = append(c.loops, l)
 			var r *runner
-			if r, err = newRunner(); err == nil {
+			r, err = newRunner()
+			if err == nil {
 				c.runners = append(c.runners, r)
 			}
 		}

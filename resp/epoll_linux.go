@@ -132,7 +132,8 @@ func (l *loop) ready(r *runner, ev *unix.EpollEvent, began time.Duration) bool {
 func (l *loop) end() {
 	for _, c := range l.conns {
 		c.s.broken = true
-		if c.s.settle(); !c.s.gone {
+		c.s.settle()
+		if !c.s.gone {
 			c.s.teardown()
 		}
 	}

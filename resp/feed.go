@@ -50,7 +50,8 @@ func (f *Feed) Write(b []byte) (n int, err error) {
 			f.s.Kill()
 			err = errSlow
 		}
-		if late.Stop(); err != nil {
+		late.Stop()
+		if err != nil {
 			return n, err
 		}
 		n += len(part)

@@ -65,7 +65,8 @@ func (s *Session) open() bool {
 	}
 	s.gate, s.queuedAt = nil, nil
 	if err != nil {
-		if s.gate = s.worker.Doubt(s, err); s.gate != nil {
+		s.gate = s.worker.Doubt(s, err)
+		if s.gate != nil {
 			return s.open()
 		}
 		if text := s.worker.Refused(s, err); text != "" {

@@ -98,7 +98,8 @@ func (l *loop) beginGuest(c *Carried) {
 func (c *Carried) event() {
 	var err error
 	if c.ready&unix.EPOLLOUT != 0 {
-		if err = c.send(); err == nil {
+		err = c.send()
+		if err == nil {
 			err = c.g.Flush()
 		}
 	}
@@ -107,7 +108,8 @@ func (c *Carried) event() {
 	for more := c.ready&^unix.EPOLLOUT != 0; more && err == nil; more = c.arrival.done && len(c.arrival.bytes) > 0 {
 		err = c.g.Ready()
 	}
-	if c.arrival = (arrival{}); err != nil {
+	c.arrival = (arrival{})
+	if err != nil {
 		c.leave(err)
 	}
 	c.reads = reads(c.readBytes)
@@ -163,7 +165,8 @@ func (c *Carried) Read(p []byte) (n int, _ error) {
 		return 0, nil
 	case a.done:
 		n, errno = copy(p, a.bytes), a.errno
-		if a.bytes = a.bytes[n:]; n > 0 {
+		a.bytes = a.bytes[n:]
+		if n > 0 {
 			a.errno = unix.EAGAIN
 		}
 	case c.readBytes >= turnBytes: // other connections get their turn first
@@ -190,7 +193,8 @@ func (c *Carried) Write(p []byte) (int, error) {
 		return 0, net.ErrClosed
 	}
 	if len(c.out)+len(p) <= mostHeld {
-		if c.out = append(c.out, p...); !c.sending {
+		c.out = append(c.out, p...)
+		if !c.sending {
 			c.sending, c.l.written = true, append(c.l.written, c)
 		}
 		return len(p), nil
@@ -225,7 +229,8 @@ func (c *Carried) write(p []byte) (int, error) {
 
 // settle sends the output that a batch has left.
 func (c *Carried) settle() {
-	if c.sending = false; c.closed || len(c.out) == 0 || c.events&unix.EPOLLOUT != 0 {
+	c.sending = false
+	if c.closed || len(c.out) == 0 || c.events&unix.EPOLLOUT != 0 {
 		return
 	}
 	if err := c.send(); err != nil {

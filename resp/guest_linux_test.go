@@ -30,7 +30,8 @@ func (e *echo) Ready() error {
 		case err != nil:
 			return err
 		}
-		if e.add(b[:n]); b[0]%4 == 0 { // it leaves bytes unread
+		e.add(b[:n])
+		if b[0]%4 == 0 { // it leaves bytes unread
 			return e.Flush()
 		}
 	}
@@ -76,7 +77,8 @@ func newcomer(t *testing.T, srv *Server) (*echo, net.Conn) {
 		t.Fatal(err)
 	}
 	e := &echo{gone: make(chan error, 1)}
-	if e.c = srv.Carry(near, e); e.c == nil {
+	e.c = srv.Carry(near, e)
+	if e.c == nil {
 		t.Fatal("no loop accepted the connection")
 	}
 	return e, far
@@ -188,7 +190,8 @@ func TestGuestsInBatches(t *testing.T) {
 			defer close(full)
 			for rest, size := sent, 1; len(rest) > 0; size = size*3%(2*mostHeld+1) + 1 {
 				written, err := far.Write(rest[:min(size, len(rest))])
-				if rest = rest[written:]; err != nil {
+				rest = rest[written:]
+				if err != nil {
 					t.Error(err)
 					return
 				}

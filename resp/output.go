@@ -107,7 +107,8 @@ func (s *Session) flush() {
 		return
 	}
 	if len(s.laters) > 0 {
-		if s.compose(); s.broken {
+		s.compose()
+		if s.broken {
 			return
 		}
 	}
@@ -130,7 +131,8 @@ func (s *Session) sendable() []byte {
 	if len(s.laters) == 0 {
 		return s.w.buf
 	}
-	if s.compose(); s.broken || s.out.size == 0 {
+	s.compose()
+	if s.broken || s.out.size == 0 {
 		return nil
 	}
 	return s.out.chunks[0]
@@ -404,7 +406,8 @@ func (q *outQueue) write(to func([]byte) (int, error), done func([]byte)) (sent 
 		}
 		q.held -= cap(first)
 		done(first)
-		if q.chunks[0], q.pos = nil, 0; cap(q.chunks) == 1 { // the usual list, which is used again
+		q.chunks[0], q.pos = nil, 0
+		if cap(q.chunks) == 1 { // the usual list, which is used again
 			q.chunks = q.chunks[:0]
 		} else {
 			q.chunks = q.chunks[1:]

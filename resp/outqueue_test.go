@@ -46,7 +46,10 @@ func TestOutQueue(t *testing.T) {
 				t.Fatalf("%d bytes wait, want %d; %d held, want %d", q.size, len(want)-len(got), q.held, held)
 			}
 		}
-		q.write(func(b []byte) (int, error) { got = append(got, b...); return len(b), nil }, func([]byte) {})
+		q.write(func(b []byte) (int, error) {
+			got = append(got, b...)
+			return len(b), nil
+		}, func([]byte) {})
 		if !bytes.Equal(got, want) {
 			t.Fatal("the written bytes differ from the added ones")
 		}
@@ -71,12 +74,16 @@ func TestOutQueueLent(t *testing.T) {
 	}
 	var writes []int
 	var given [][]byte
-	sent, err := q.write(func(p []byte) (int, error) { writes = append(writes, len(p)); return len(p), nil }, func(b []byte) { given = append(given, b) })
+	sent, err := q.write(func(p []byte) (int, error) {
+		writes = append(writes, len(p))
+		return len(p), nil
+	}, func(b []byte) { given = append(given, b) })
 	if sent != 900 || err != nil || len(writes) != 1 || len(given) != 1 || cap(given[0]) != 1000 {
 		t.Errorf("%d bytes, %v, writes of %v, %d chunks given back", sent, err, writes, len(given))
 	}
 	q.add([]byte("x"))
-	if q.lend(make([]byte, 0, 10)); q.size != 1 || len(q.chunks) != 1 {
+	q.lend(make([]byte, 0, 10))
+	if q.size != 1 || len(q.chunks) != 1 {
 		t.Errorf("lend changed a queue that is not empty: %+v", q)
 	}
 }

@@ -44,7 +44,8 @@ func (p *parking) wait(ep int, events []unix.EpollEvent) (n int) {
 		return 0
 	}
 	if p.watched != ep {
-		if p.leave(); watch(p.fd, ep, true) != nil {
+		p.leave()
+		if watch(p.fd, ep, true) != nil {
 			return 0
 		}
 		p.watched = ep

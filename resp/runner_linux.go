@@ -87,7 +87,8 @@ func (r *runner) endRound() {
 // pause lets requests arrive for the next round, if that is worthwhile: see gathering.
 func (r *runner) pause() {
 	began, now := r.began, sinceStart()
-	if r.began = 0; len(r.loops) == 0 {
+	r.began = 0
+	if len(r.loops) == 0 {
 		return
 	}
 	if d := r.gather.next(began, now, r.loops[0].srv.Limits().Gather); d > 0 {
@@ -157,7 +158,8 @@ func (r *runner) giveTurns() {
 			c.event(c.ready)
 		}
 	}
-	if r.setRound(nil); r.round.State != nil {
+	r.setRound(nil)
+	if r.round.State != nil {
 		r.round.State.End()
 	}
 }
@@ -293,7 +295,8 @@ func (r *runner) sleep() {
 		l.awake.Store(false)
 	}
 	n := 0
-	if r.busy = r.pending(); !r.busy {
+	r.busy = r.pending()
+	if !r.busy {
 		r.since.Store(int64(began))
 		if r.waits > parkAfter {
 			n = r.parking.wait(r.waitsAt(), r.events)

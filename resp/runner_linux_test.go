@@ -40,7 +40,10 @@ func TestLoopsChangeRunners(t *testing.T) {
 		}
 	})
 	done := make(chan struct{})
-	go func() { clients.Wait(); close(done) }()
+	go func() {
+		clients.Wait()
+		close(done)
+	}()
 	for n := 1; ; n = n%4 + 1 {
 		srv.crew.assign(n)
 		select {

@@ -89,7 +89,8 @@ func New(h Handler, o Options) (*Server, error) {
 	s.SetLimits(o.Limits)
 	var err error
 	s.hasPassword = o.HasPassword
-	if s.crew, err = newCrew(s, max(1, o.Loops), o.Adapt); err != nil {
+	s.crew, err = newCrew(s, max(1, o.Loops), o.Adapt)
+	if err != nil {
 		return nil, err
 	}
 	s.wg.Go(s.cron)
@@ -346,7 +347,10 @@ func (s *Server) cron() {
 // drain closes sessions as soon as they have nothing left to send.
 func (s *Server) drain() {
 	s.draining.Store(true)
-	s.Each(func(x *Session) bool { x.tr.post(task{s: x}); return true })
+	s.Each(func(x *Session) bool {
+		x.tr.post(task{s: x})
+		return true
+	})
 	began, deadline := time.Now(), time.After(drainTime)
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()

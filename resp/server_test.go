@@ -42,10 +42,13 @@ type toy struct {
 	retained []*Kept
 }
 
-func (h *toy) NewWorker() Worker           { return h }
-func (h *toy) Glance([]Glimpse)            {}
-func (h *toy) Ahead(*Session, [][][]byte)  {}
-func (h *toy) Open(s *Session)             { h.open.Add(1); s.SetTrusted(true) }
+func (h *toy) NewWorker() Worker          { return h }
+func (h *toy) Glance([]Glimpse)           {}
+func (h *toy) Ahead(*Session, [][][]byte) {}
+func (h *toy) Open(s *Session) {
+	h.open.Add(1)
+	s.SetTrusted(true)
+}
 func (h *toy) Close(s *Session)            { h.open.Add(-1) }
 func (h *toy) Flush(*Session) *Gate        { return h.gate.Load() }
 func (h *toy) Doubt(*Session, error) *Gate { return h.doubt.Swap(nil) }
@@ -83,7 +86,8 @@ func (h *toy) Do(s *Session, args [][]byte) Verdict {
 		n, _ := strconv.Atoi(string(args[1]))
 		l := s.Later(true)
 		l.Then(func() bool {
-			if n--; n == 0 {
+			n--
+			if n == 0 {
 				l.Writer().BulkString("done")
 			} else if n < 0 {
 				panic("boom")
@@ -361,7 +365,11 @@ func TestStall(t *testing.T) {
 		nc := dial()
 		send(t, nc, "echo 1\r\nstall\r\necho 2\r\n")
 		expect(t, nc, "$1\r\n1\r\n")
-		until(t, "the session stalls", func() bool { h.mu.Lock(); defer h.mu.Unlock(); return len(h.stalled) == 1 })
+		until(t, "the session stalls", func() bool {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			return len(h.stalled) == 1
+		})
 		send(t, nc, "echo 3\r\n")
 		h.free.Store(true)
 		h.stalled[0].Resume()
@@ -452,7 +460,10 @@ func TestCloseSendsRepliesFirst(t *testing.T) {
 		send(t, gated, "echo 3\r\n")
 		until(t, "its input was read", func() bool { return srv.Counters().In >= int64(len("echo 1\r\nlater\r\necho 2\r\necho 3\r\n")) })
 		closed := make(chan struct{})
-		go func() { srv.Close(); close(closed) }()
+		go func() {
+			srv.Close()
+			close(closed)
+		}()
 		expectEnd(t, idle)
 		h.promised()[0].Done()
 		gate.Open()

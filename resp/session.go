@@ -159,7 +159,10 @@ type Session struct {
 
 func (s *Session) init(srv *Server, tr transport, w Worker, win *window, remote, local string, unix bool) {
 	s.id, s.created = srv.nextID.Add(1), time.Now()
-	s.srv, s.tr, s.worker, s.win = srv, tr, w, win
+	s.srv = srv
+	s.tr = tr
+	s.worker = w
+	s.win = win
 	s.remote, s.local, s.unix = remote, local, unix
 	s.w.proto = 2
 	s.scan.reset()
@@ -426,7 +429,8 @@ func (s *Session) teardown() {
 	if s.gone {
 		return
 	}
-	if s.gone = true; s.feed != nil {
+	s.gone = true
+	if s.feed != nil {
 		close(s.feed.gone)
 	}
 	s.release()

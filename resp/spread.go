@@ -70,7 +70,8 @@ func (p *spreading) next(u usage) int {
 	}
 	switch {
 	case p.trial > 0:
-		if p.trial--; p.trial == 0 && mean(p.recent) < worth*p.before {
+		p.trial--
+		if p.trial == 0 && mean(p.recent) < worth*p.before {
 			p.active--
 			p.pause = min(max(2*p.pause, minPause), maxPause)
 			p.wait = p.pause
@@ -78,7 +79,8 @@ func (p *spreading) next(u usage) int {
 			p.pause = 0
 		}
 	case calm:
-		if p.quiet++; p.quiet == quietWindows {
+		p.quiet++
+		if p.quiet == quietWindows {
 			p.active--
 			p.quiet = 0
 		}

@@ -68,7 +68,11 @@ func TestSpreadingFollowsTheLoad(t *testing.T) {
 	if n := play(&p, 2*trialWindows, busy); n[len(n)-1] != 2 {
 		t.Fatalf("under load again: %v", n)
 	}
-	if n := play(&p, 100, func(i int) usage { u := quiet(i); u.cpu = 1.3; return u }); n[99] != 2 {
+	if n := play(&p, 100, func(i int) usage {
+		u := quiet(i)
+		u.cpu = 1.3
+		return u
+	}); n[99] != 2 {
 		t.Fatalf("with enough to do for two: %v", n)
 	}
 }
@@ -81,7 +85,8 @@ func TestSpreadingHoldsBack(t *testing.T) {
 	gap := 0
 	for range 3000 {
 		before := p.active
-		if play(&p, 1, saturating(1, 1)); p.active > before {
+		play(&p, 1, saturating(1, 1))
+		if p.active > before {
 			gaps = append(gaps, gap)
 			gap = 0
 		}

@@ -23,14 +23,17 @@ type waker struct {
 
 func (w *waker) open() (err error) {
 	w.awake.Store(true)
-	if w.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+	w.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
 		return err
 	}
-	if w.wakeFD, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
+	w.wakeFD, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	if err != nil {
 		unix.Close(w.ep)
 		return err
 	}
-	if err = watch(w.ep, w.wakeFD, true); err != nil {
+	err = watch(w.ep, w.wakeFD, true)
+	if err != nil {
 		w.release()
 	}
 	return err

@@ -104,7 +104,10 @@ func (w *Writer) Bulk(b []byte) {
 	if n >= 10 {
 		to[1], to[2], head = '0'+byte(n/10), '0'+byte(n%10), 5
 	}
-	to[head-2], to[head-1], to[head+n], to[head+n+1] = '\r', '\n', '\r', '\n'
+	to[head-2] = '\r'
+	to[head-1] = '\n'
+	to[head+n] = '\r'
+	to[head+n+1] = '\n'
 	w.buf = w.buf[:from+head+n+2]
 	copy(to[head:], b)
 }

@@ -42,7 +42,8 @@ func TestAllMarks(t *testing.T) {
 		m.Add(7)
 		m.SetAll(want > 0)
 		n := 0
-		if m.Take(func(uint16) { n++ }); n != want {
+		m.Take(func(uint16) { n++ })
+		if n != want {
 			t.Errorf("after SetAll(%v) there are %d slots", want > 0, n)
 		}
 	}

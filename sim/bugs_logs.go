@@ -94,7 +94,8 @@ func (b *LogBugs) answers(message []byte, done func([]byte, error)) func([]byte,
 			var r slotlog.Request
 			var a slotlog.Answer
 			requests.Request(&r)
-			switch answers.Answer(&a); {
+			answers.Answer(&a)
+			switch {
 			case b.AnyConfirms && r.Kind == slotlog.Confirm && a.Status == slotlog.Behind:
 				a.Status = slotlog.Accepted
 			case b.NoOldLog && a.Incomplete:

@@ -14,8 +14,18 @@ var planted = []struct {
 	finds []string // one of these
 	most  int      // seeds within which it is found
 }{
-	{"a hint is skipped", func(o *Options) { o.Sloppy, o.Overlap, o.Nodes, o.Bugs.SkipHint = true, true, 5, true }, []string{"is lost", "was overwritten"}, 800},
-	{"foreign data is dropped without comparing", func(o *Options) { o.Sloppy, o.Overlap, o.Nodes, o.Bugs.DropForeign = true, true, 5, true }, []string{"is lost"}, 400},
+	{"a hint is skipped", func(o *Options) {
+		o.Sloppy = true
+		o.Overlap = true
+		o.Nodes = 5
+		o.Bugs.SkipHint = true
+	}, []string{"is lost", "was overwritten"}, 800},
+	{"foreign data is dropped without comparing", func(o *Options) {
+		o.Sloppy = true
+		o.Overlap = true
+		o.Nodes = 5
+		o.Bugs.DropForeign = true
+	}, []string{"is lost"}, 400},
 	{"reaped by age", func(o *Options) { o.Bugs.ReapByAge = true }, []string{"was overwritten", "went back", "missed"}, 400},
 	{"vectors are shortened by each node for itself", func(o *Options) { o.Bugs.ShortenEach = true }, []string{"was overwritten", "went back", "missed"}, 400},
 	{"an old copy is taken as it is", func(o *Options) {
@@ -25,7 +35,13 @@ var planted = []struct {
 		}
 	}, []string{"was overwritten", "went back", "missed", "is lost"}, 400},
 	{"an actor is used again", func(o *Options) { o.Bugs.SameActor = true }, []string{"used again", "is lost", "minted twice"}, 20},
-	{"a fallback's, or a catching-up owner's, answer counts", func(o *Options) { o.Long, o.Changes, o.Overlap, o.Nodes, o.Bugs.CountAll = true, false, true, 3, true }, []string{"missed", "went back"}, 400},
+	{"a fallback's, or a catching-up owner's, answer counts", func(o *Options) {
+		o.Long = true
+		o.Changes = false
+		o.Overlap = true
+		o.Nodes = 3
+		o.Bugs.CountAll = true
+	}, []string{"missed", "went back"}, 400},
 	{"rebuilt from one source", func(o *Options) { o.Overlap, o.Nodes, o.Bugs.OneSource = true, 3, true }, []string{"missed", "went back", "is lost"}, 400},
 	{"DEL without a dot", func(o *Options) { o.Bugs.DotlessDel = true }, []string{"come to rest", "was overwritten", "went back"}, 40},
 	{"a cap in Merge", func(o *Options) { o.Bugs.CapInMerge = true }, []string{"is lost"}, 40},

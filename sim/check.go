@@ -240,7 +240,8 @@ func (c *cluster) checkOrder(key string, o, saw, x *operation) {
 	}
 	newer := x
 	if !x.writes() {
-		if newer = c.version(key, x, slices.Index(x.keys, key)); newer == nil {
+		newer = c.version(key, x, slices.Index(x.keys, key))
+		if newer == nil {
 			return
 		}
 	}

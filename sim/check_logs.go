@@ -45,7 +45,8 @@ func (c *cluster) logDifference() string {
 func (c *cluster) finalRead(v verb, key string) {
 	for _, n := range c.ownersOf(key) {
 		o := &operation{verb: v, keys: []string{key}}
-		if c.await(o, n.process, 2*time.Second); o.end != ok {
+		c.await(o, n.process, 2*time.Second)
+		if o.end != ok {
 			c.w.fault("at last %v: %v", o, o.err)
 		}
 	}
@@ -143,7 +144,8 @@ var objectModel = porcupine.Model{
 		if strings.HasSuffix(o.keys[0], "+") {
 			first = &keys[1]
 		}
-		switch result = len(*first); o.verb {
+		result = len(*first)
+		switch o.verb {
 		case add:
 			at, item := result, o.item
 			if kind == record.String {

@@ -111,7 +111,8 @@ func (x *clients) draw() *operation {
 	}
 	at := w.chance.IntN(total)
 	for _, s := range keySorts {
-		if at -= s.weight; at >= 0 {
+		at -= s.weight
+		if at >= 0 {
 			continue
 		}
 		key := fmt.Sprint(s.sort, w.chance.IntN(s.n))

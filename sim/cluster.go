@@ -50,7 +50,8 @@ func OptionsOf(seed uint64) Options {
 		Work: time.Duration(4+r.IntN(6)) * time.Second, Pace: time.Duration(200+r.IntN(1200)) * time.Millisecond,
 	}
 	o.Finale = finaleOf(seed)
-	if o.Lull = r.IntN(3) == 0; o.Lull {
+	o.Lull = r.IntN(3) == 0
+	if o.Lull {
 		o.Work += lullTime
 	}
 	return o
@@ -59,8 +60,12 @@ func OptionsOf(seed uint64) Options {
 // OptionsWithLogs is OptionsOf for a run with logs. Every fourth one has five copies.
 func OptionsWithLogs(seed uint64) Options {
 	o := OptionsOf(seed)
-	if o.Logs, o.Think = true, o.Think/2; seed/8%4 == 3 {
-		o.Nodes, o.N, o.R, o.W = max(o.Nodes, 5), 5, 3, 3
+	o.Logs, o.Think = true, o.Think/2
+	if seed/8%4 == 3 {
+		o.Nodes = max(o.Nodes, 5)
+		o.N = 5
+		o.R = 3
+		o.W = 3
 	}
 	return o
 }
@@ -68,7 +73,11 @@ func OptionsWithLogs(seed uint64) Options {
 // OptionsOfAContest is OptionsWithLogs for a short run in which leaders depose one another all the time.
 func OptionsOfAContest(seed uint64) Options {
 	o := OptionsWithLogs(seed)
-	o.Contest, o.Lull, o.Think, o.Work, o.Pace = true, false, 12*time.Millisecond, 3*time.Second, 300*time.Millisecond
+	o.Contest = true
+	o.Lull = false
+	o.Think = 12 * time.Millisecond
+	o.Work = 3 * time.Second
+	o.Pace = 300 * time.Millisecond
 	return o
 }
 
@@ -118,7 +127,8 @@ func Run(o Options) Result {
 	c := newCluster(&o, t)
 	c.w.tell("%v", &o)
 	c.begin()
-	if c.harm = newHarm(c); o.Schedule != nil {
+	c.harm = newHarm(c)
+	if o.Schedule != nil {
 		c.playRounds()
 	} else {
 		c.work(c.w.now + o.Work)
@@ -140,7 +150,11 @@ func Run(o Options) Result {
 		c.playFinale()
 	}
 	r.Undecided = c.undecided
-	r.Faults, r.Sum, r.Lines, r.Tail, r.Took = c.w.faults, t.sum, t.lines, t.last(shownLines), c.w.now
+	r.Faults = c.w.faults
+	r.Sum = t.sum
+	r.Lines = t.lines
+	r.Tail = t.last(shownLines)
+	r.Took = c.w.now
 	for _, x := range c.history.ops {
 		r.Ops++
 		if x.end == ok {
@@ -189,11 +203,13 @@ func newCluster(o *Options, t *trace) *cluster {
 	for i := range all {
 		n := &node{w: w, net: c.net, o: o, number: i, disk: newDisk(), history: c.history, powered: true}
 		n.in, n.peer = i < o.Nodes, fmt.Sprint("host", i)
-		if n.skew = w.between(-50*time.Millisecond, 50*time.Millisecond); w.one(3) {
+		n.skew = w.between(-50*time.Millisecond, 50*time.Millisecond)
+		if w.one(3) {
 			n.skew = w.between(-3*time.Hour, 3*time.Hour)
 		}
 		binary.BigEndian.PutUint64(n.id[:], uint64(i+1))
-		if c.nodes = append(c.nodes, n); !n.in {
+		c.nodes = append(c.nodes, n)
+		if !n.in {
 			continue
 		}
 		m := ring.Member{ID: n.id}
@@ -237,8 +253,11 @@ func (c *cluster) settle() bool {
 		c.w.run(c.w.now + 500*time.Millisecond)
 		if c.unsettled() != "" {
 			quiet = 0
-		} else if quiet++; quiet == 3 {
-			return true
+		} else {
+			quiet++
+			if quiet == 3 {
+				return true
+			}
 		}
 	}
 	c.w.fault("the cluster does not come to rest within %v: %s", settleTime, c.unsettled())

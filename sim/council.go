@@ -130,7 +130,8 @@ func (x *council) spread() {
 	var all []*process
 	for _, n := range x.c.nodes {
 		if n.running() && n.wish != change.Forget {
-			if all = append(all, n.process); n.process.news == x.news() {
+			all = append(all, n.process)
+			if n.process.news == x.news() {
 				return
 			}
 		}

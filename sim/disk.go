@@ -254,7 +254,8 @@ func (s *store) StartScan(x *engine.Scan) {
 }
 
 func (s *store) scan(x *engine.Scan) {
-	if x.Err = nil; s.closed {
+	x.Err = nil
+	if s.closed {
 		x.Err = engine.ErrClosed
 		return
 	}

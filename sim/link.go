@@ -247,7 +247,11 @@ func (l *link) welcomed(m message) {
 	if !l.trying {
 		return
 	}
-	l.trying, l.connected, l.since, l.other, l.failures = false, true, l.p.now(), m.id, 0
+	l.trying = false
+	l.connected = true
+	l.since = l.p.now()
+	l.other = m.id
+	l.failures = 0
 	l.waiting, l.pinged = -1, l.p.now()
 	if !l.up {
 		l.p.node.w.tell("n%d has reached n%d", l.p.node.number, l.to)

@@ -41,7 +41,11 @@ func newNetwork(w *world, n int) *network {
 
 // heal ends all faults of the network.
 func (n *network) heal() {
-	n.drop, n.dup, n.late, n.fail, n.spread = 0, 0, 0, 0, 0
+	n.drop = 0
+	n.dup = 0
+	n.late = 0
+	n.fail = 0
+	n.spread = 0
 	for i := range n.cut {
 		clear(n.cut[i])
 	}
@@ -103,7 +107,8 @@ func (n *network) send(m message) {
 		w.after(n.delay(&m), func() {
 			n.arrive(message{kind: failure, from: m.to, to: m.from, conn: m.conn, id: m.id, data: []byte(errBroken.Error())})
 		})
-		if d += w.between(0, 4*d); w.one(2) {
+		d += w.between(0, 4*d)
+		if w.one(2) {
 			return
 		}
 	}

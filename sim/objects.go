@@ -120,7 +120,8 @@ func (o *operation) decideObject(t *replica.Txn) {
 		for i := range elements {
 			o.change(v, i)
 		}
-		if o.result = items(v.Len()); o.verb == drop {
+		o.result = items(v.Len())
+		if o.verb == drop {
 			o.result = items(before - v.Len())
 		}
 	case pop, shift:
@@ -128,7 +129,8 @@ func (o *operation) decideObject(t *replica.Txn) {
 	default:
 		o.result = items(before)
 	}
-	if storeObject(t, 0, kind, v); o.verb == wipe {
+	storeObject(t, 0, kind, v)
+	if o.verb == wipe {
 		t.Delete(0)
 	}
 }
@@ -143,7 +145,8 @@ func items(n int64) int {
 // count decides on a counter.
 func (o *operation) count(t *replica.Txn) {
 	text, _ := t.Get(0)
-	switch o.result, _ = strconv.Atoi(string(text)); o.verb {
+	o.result, _ = strconv.Atoi(string(text))
+	switch o.verb {
 	case add:
 		o.result++
 		t.Set(0, []byte(strconv.Itoa(o.result)), 0)
@@ -196,7 +199,8 @@ func changeStream(s *collection.Stream, e []byte, adds bool) {
 
 // pop takes the first item of a list.
 func (o *operation) pop(t *replica.Txn, l *collection.List) {
-	if o.result = 0; l.Len() == 0 {
+	o.result = 0
+	if l.Len() == 0 {
 		return
 	}
 	o.result = itemOf(l.At(0))
@@ -206,7 +210,8 @@ func (o *operation) pop(t *replica.Txn, l *collection.List) {
 			return
 		}
 	}
-	if l.Delete(0, elements); o.verb == shift {
+	l.Delete(0, elements)
+	if o.verb == shift {
 		to := openObject(t, 1, record.List).(*collection.List)
 		for i := range elements {
 			to.Insert(to.Len(), element(o.result, i))
@@ -247,7 +252,8 @@ func (o *operation) Ran(result [][]byte) error {
 		return nil
 	}
 	_, err := fmt.Sscan(string(result[0]), &o.result, &o.wrote, &o.now)
-	if o.seen = nil; len(result) > 1 {
+	o.seen = nil
+	if len(result) > 1 {
 		o.seen = make([][]string, len(o.keys))
 	}
 	for i, v := range result[1:] {
@@ -262,7 +268,10 @@ func (o *operation) Ran(result [][]byte) error {
 func (p *process) serve(b *coordinator.Batch, words [][]byte, done func([][]byte, engine.Position, error)) {
 	number, _ := strconv.Atoi(string(words[0]))
 	o := *p.node.history.ops[number]
-	o.at, o.end, o.seen, o.batch = p, under, nil, b
+	o.at = p
+	o.end = under
+	o.seen = nil
+	o.batch = b
 	o.served = func(t *replica.Txn) { done(o.results(), t.Pos(), t.Err()) }
 	o.transact()
 }

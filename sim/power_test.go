@@ -75,7 +75,8 @@ func TestAStrictClusterComesBackFromALossOfPower(t *testing.T) {
 			n.outage()
 		}
 		for _, n := range c.nodes {
-			if n.start(); !n.process.replication.Lost() {
+			n.start()
+			if !n.process.replication.Lost() {
 				t.Errorf("seed %d: n%d takes for whole what it has", seed, n.number)
 			}
 		}

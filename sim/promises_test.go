@@ -16,7 +16,8 @@ func (s stage) flush(key string, at *node) string {
 	reply := "no reply"
 	at.process.tasks.Go(func() {
 		_, err := at.process.replication.Coordinator().Clear(&slots)
-		if reply = "OK"; err != nil {
+		reply = "OK"
+		if err != nil {
 			reply, _, _ = strings.Cut(err.Error(), " ")
 		}
 	})

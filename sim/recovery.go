@@ -113,7 +113,11 @@ func (c *cluster) heldWrites(key string, survivors []*node) (writes []*operation
 	}
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(values))) {
 		o := *c.history.writer[key+" "+v]
-		o.keys, o.values, o.seen, o.of, o.settled = []string{key}, []string{v}, nil, nil, false
+		o.keys = []string{key}
+		o.values = []string{v}
+		o.seen = nil
+		o.of = nil
+		o.settled = false
 		o.began, o.ended, o.end = 0, c.w.now, ok
 		if o.verb != setex {
 			o.verb = set

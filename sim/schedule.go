@@ -76,7 +76,8 @@ func (c *cluster) playRounds() {
 func (p *player) round(keys []string) {
 	w, from := p.w, len(p.history.ops)
 	pace := 250 * time.Microsecond << w.chance.IntN(4)
-	if p.net.late, p.net.lateBy = 2+w.chance.IntN(6), w.between(time.Millisecond, 20*time.Millisecond); p.Lossy {
+	p.net.late, p.net.lateBy = 2+w.chance.IntN(6), w.between(time.Millisecond, 20*time.Millisecond)
+	if p.Lossy {
 		p.net.fail = 4 + w.chance.IntN(20)
 	}
 	open := func() bool {
@@ -185,7 +186,8 @@ func (p *player) split() {
 	for _, from := range p.nodes {
 		for _, to := range p.nodes {
 			cut := p.side[from.number] != p.side[to.number]
-			if p.net.cut[from.number][to.number] = cut; from.process == nil || to.process == nil || from == to {
+			p.net.cut[from.number][to.number] = cut
+			if from.process == nil || to.process == nil || from == to {
 				continue
 			}
 			switch l := from.process.links[to.number]; {
@@ -202,7 +204,8 @@ func (p *player) split() {
 // replaceOwner has a node join, or leave if there is one too many.
 func (p *player) replaceOwner() {
 	for _, n := range p.nodes {
-		if p.harm.leave(n); n.in && n.wish == change.Leave {
+		p.harm.leave(n)
+		if n.in && n.wish == change.Leave {
 			return
 		}
 	}

@@ -16,7 +16,8 @@ type kindOfSchedule struct {
 }
 
 func (k kindOfSchedule) options(seed uint64, owners int) Options {
-	if k.Rounds = 24; shortRun < 100 {
+	k.Rounds = 24
+	if shortRun < 100 {
 		k.Rounds = 4
 	}
 	o := OptionsOfASchedule(seed, owners, k.Schedule, k.sloppy, k.changes)

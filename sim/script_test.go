@@ -106,7 +106,10 @@ func replaceWithoutCopies(p *player) {
 	until(func() bool { return p.council.inRing(fourth) })
 	owners := p.ownersOf(counter)
 	others := slices.DeleteFunc([]*node{p.nodes[0], p.nodes[1], p.nodes[2], fourth}, func(n *node) bool { return slices.Contains(owners, n) })
-	a, b, c, d := owners[0], owners[1], owners[2], others[0]
+	a := owners[0]
+	b := owners[1]
+	c := owners[2]
+	d := others[0]
 	count(a)
 	p.w.run(p.w.now + time.Second)
 	p.net.holds = func(m *message) bool { return exact.HasRequests(m.data) && (m.to == c.number || m.to == d.number) }

@@ -10,7 +10,8 @@ import (
 var shortRun = 200
 
 func TestMain(m *testing.M) {
-	if flag.Parse(); testing.Short() || raceDetector { // which makes them take ten times as long
+	flag.Parse()
+	if testing.Short() || raceDetector { // which makes them take ten times as long
 		shortRun = 4
 	}
 	os.Exit(m.Run())

@@ -56,14 +56,23 @@ func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 	default:
 		n = short
 	}
-	harm, ops, ok, lost, reaped, shortened := map[string]int{}, 0, 0, 0, int64(0), int64(0)
+	harm := map[string]int{}
+	ops := 0
+	ok := 0
+	lost := 0
+	reaped := int64(0)
+	shortened := int64(0)
 	undecided := 0
 	each(*first, n, of, func(o *Options, r *Result) bool {
 		undecided += r.Undecided
 		for what, n := range r.Harm {
 			harm[what] += n
 		}
-		ops, ok, lost, reaped, shortened = ops+r.Ops, ok+r.OK, lost+r.Lost, reaped+r.Reaped, shortened+r.Shortened
+		ops = ops + r.Ops
+		ok = ok + r.OK
+		lost = lost + r.Lost
+		reaped = reaped + r.Reaped
+		shortened = shortened + r.Shortened
 		if len(r.Faults) > 0 {
 			report(t, o, r)
 		}

@@ -99,7 +99,8 @@ func (s stage) do(o *operation, at *node) string {
 // must carries out an operation that must not fail.
 func (s stage) must(o *operation, at *node) {
 	s.t.Helper()
-	if s.do(o, at); o.end != ok {
+	s.do(o, at)
+	if o.end != ok {
 		s.t.Errorf("%v: %v", o, o.err)
 	}
 }

@@ -74,7 +74,8 @@ func TestAStoppedProcessDoesLaterWhatHappenedMeanwhile(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("%v happened to a process that is stopped", got)
 	}
-	if p.resume(); !slices.Equal(got, []int{0, 1, 2, 3}) {
+	p.resume()
+	if !slices.Equal(got, []int{0, 1, 2, 3}) {
 		t.Errorf("%v", got)
 	}
 }

@@ -66,7 +66,8 @@ func (l *logWriter) Write(line []byte) (int, error) {
 	}
 	if n := l.mu.dropped; n > 0 {
 		l.mu.dropped = 0
-		if l.write(l.missing(n)); l.mu.dropped > 0 {
+		l.write(l.missing(n))
+		if l.mu.dropped > 0 {
 			l.mu.dropped = n + 1 // the report was dropped, and so is this line
 			return len(line), nil
 		}

@@ -13,7 +13,8 @@ func Notify(socket, state string) error {
 	if err != nil {
 		return err
 	}
-	if err = c.SetDeadline(time.Now().Add(time.Second)); err == nil {
+	err = c.SetDeadline(time.Now().Add(time.Second))
+	if err == nil {
 		_, err = io.WriteString(c, state)
 	}
 	return errors.Join(err, c.Close())

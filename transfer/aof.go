@@ -76,7 +76,8 @@ func CheckWholeLog(path string, r *Report) {
 // parseManifest returns the base and the increments. A line is "file NAME seq N type T", and the name may be quoted.
 func parseManifest(text string) (names []string, err error) {
 	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
 		rest, ok := strings.CutPrefix(line, "file ")
@@ -85,7 +86,8 @@ func parseManifest(text string) (names []string, err error) {
 		if unquoted, err := strconv.Unquote(name); err == nil {
 			name = unquoted
 		}
-		switch kind, _, _ = strings.Cut(kind, " "); {
+		kind, _, _ = strings.Cut(kind, " ")
+		switch {
 		case !ok || name != filepath.Base(name) || kind != "b" && kind != "i" && kind != "h":
 			return nil, fmt.Errorf("line %d does not name a file of this directory: %.100q", i+1, line)
 		case kind == "b":
@@ -150,9 +152,12 @@ func (p *player) play(path string, last bool) error {
 		c = command{}
 		if b, _ := in.Peek(1); string(b) == "#" { // a note, such as a time
 			_, err = in.ReadSlice('\n')
-		} else if c, err = readCommand(in); err == nil {
-			open = c.name == "MULTI" || open && c.name != "EXEC"
-			err = p.note(c, open)
+		} else {
+			c, err = readCommand(in)
+			if err == nil {
+				open = c.name == "MULTI" || open && c.name != "EXEC"
+				err = p.note(c, open)
+			}
 		}
 	}
 	switch cut := err == io.ErrUnexpectedEOF || err == io.EOF && len(p.batch) > p.complete; {
@@ -216,7 +221,8 @@ func (p *player) note(c command, open bool) error {
 	if open {
 		return nil
 	}
-	if p.complete = len(p.batch); p.complete < batchKeys && p.size < batchBytes {
+	p.complete = len(p.batch)
+	if p.complete < batchKeys && p.size < batchBytes {
 		return nil
 	}
 	return p.send()
@@ -270,7 +276,8 @@ func (p *player) send() error {
 			p.report.fault(ops[i].database, c.firstKey(), c.name+" was left out: "+err.Error())
 		}
 	}
-	if p.played += int64(len(p.batch)); p.report.due() {
+	p.played += int64(len(p.batch))
+	if p.report.due() {
 		p.report.say("played %d commands", p.played)
 	}
 	p.batch, p.complete, p.size = nil, 0, 0

@@ -60,7 +60,8 @@ func (b *backup) page(keys []listed, end listed) error {
 			return err
 		}
 		n := len(keys)
-		if more = len(known) == batchKeys; more {
+		more = len(known) == batchKeys
+		if more {
 			n, _ = slices.BinarySearchFunc(keys, known[batchKeys-1], func(a, last listed) int { return a.compare(last)*2 - 1 })
 		}
 		some := append(known, keys[:n]...)
@@ -92,7 +93,8 @@ func (b *backup) save(x *dumped, existed bool) (err error) {
 		b.report.count("saved", len(x.name)+len(x.payload))
 		err = b.file.Key(x.database, []byte(x.name), x.expireAt, x.payload)
 	}
-	if b.entry = x.append(b.entry[:0]); err == nil {
+	b.entry = x.append(b.entry[:0])
+	if err == nil {
 		_, err = b.index.Write(b.entry)
 	}
 	return err

@@ -43,7 +43,8 @@ func readCommand(in *bufio.Reader) (c command, err error) {
 			_, err = io.ReadFull(in, word[at:])
 		}
 		word, ends := bytes.CutSuffix(word, []byte("\r\n"))
-		if c.words, c.size = append(c.words, word), c.size+len(word)+2; err == nil && !ends {
+		c.words, c.size = append(c.words, word), c.size+len(word)+2
+		if err == nil && !ends {
 			err = fmt.Errorf("%w: a word is longer than it says", errCommand)
 		}
 	}
@@ -66,7 +67,8 @@ func (c *command) dropLimit() {
 		switch strings.ToUpper(string(c.words[i])) {
 		case "NOMKSTREAM":
 		case "MAXLEN", "MINID":
-			if i++; string(c.words[i]) == "=" {
+			i++
+			if string(c.words[i]) == "=" {
 				i++
 			}
 		case "LIMIT":

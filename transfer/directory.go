@@ -35,7 +35,8 @@ func countBackups(dir string) (n int, err error) {
 		if !backupName.MatchString(e.Name()) {
 			continue
 		}
-		if n++; filepath.Join(dir, e.Name()) != backupPath(dir, n, "rdb") {
+		n++
+		if filepath.Join(dir, e.Name()) != backupPath(dir, n, "rdb") {
 			return 0, fmt.Errorf("%s is missing, and the later back-ups need it", backupPath(dir, n, "rdb"))
 		}
 	}
@@ -113,7 +114,8 @@ func (b *backup) writeFiles(dir *os.File, series string, number int) (err error)
 	var files [2]*os.File
 	paths := [...]string{backupPath(dir.Name(), number, "index"), backupPath(dir.Name(), number, "rdb")}
 	for i, path := range paths {
-		if files[i], err = os.OpenFile(path+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
+		files[i], err = os.OpenFile(path+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+		if err != nil {
 			return err
 		}
 		defer os.Remove(files[i].Name())
@@ -145,7 +147,8 @@ func Backups(dir string) (_ Source, err error) {
 	for n := 1; n <= last && err == nil; n++ {
 		var info map[string]string
 		path := backupPath(dir, n, "rdb")
-		if info, err = readFile(path, ignore); err == nil && info[seriesInfo] != fmt.Sprint(series, "/", n) {
+		info, err = readFile(path, ignore)
+		if err == nil && info[seriesInfo] != fmt.Sprint(series, "/", n) {
 			err = fmt.Errorf("%s does not follow the back-ups before it", path)
 		}
 	}

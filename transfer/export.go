@@ -88,12 +88,14 @@ func (s *Server) list(ctx context.Context, visit func(keys []listed, end listed)
 			if err == nil {
 				err = visit(keys, end)
 			}
-			if from = end.cursor; err != nil {
+			from = end.cursor
+			if err != nil {
 				return err
 			}
 		}
 	}
-	if s.refresh(ctx); !slices.Equal(members, s.nodes()) {
+	s.refresh(ctx)
+	if !slices.Equal(members, s.nodes()) {
 		return errors.New("the members of the cluster have changed meanwhile: try again")
 	}
 	return nil
@@ -160,7 +162,8 @@ func (d *dumper) dump(ctx context.Context, keys []listed, visit func(*dumped) er
 				return fmt.Errorf("cannot read key %.100q of database %d: %w", o.key, o.database, o.err)
 			}
 			x := &dumped{listed: keys[i], exists: o.reply != nil, expireAt: as[int64](item(o.reply, 1))}
-			if x.version = as[int64](item(o.reply, 0)); item(o.reply, 2) != nil {
+			x.version = as[int64](item(o.reply, 0))
+			if item(o.reply, 2) != nil {
 				x.payload = []byte(as[string](item(o.reply, 2)))
 			}
 			if err := visit(x); err != nil {
@@ -179,11 +182,13 @@ func (s *Server) libraries(ctx context.Context, differs func(head string)) (all 
 	byName, answered := map[string]string{}, false
 	for _, addr := range append([]string{s.options.Addr}, s.members...) {
 		var payload string
-		if payload, err = s.client(addr, 0).FunctionDump(ctx).Result(); passing(err) {
+		payload, err = s.client(addr, 0).FunctionDump(ctx).Result()
+		if passing(err) {
 			continue
 		}
 		texts, damage := rdb.RestoreLibraries([]byte(payload))
-		if answered = true; err != nil || damage != nil {
+		answered = true
+		if err != nil || damage != nil {
 			return nil, fmt.Errorf("cannot read the functions of %s: %w", addr, cmp.Or(err, damage))
 		}
 		for _, text := range texts {

@@ -36,7 +36,8 @@ func readAll(from io.Reader, visit func(*rdb.Key) error) (info map[string]string
 	if b, _ := in.Peek(2); string(b) == "\x1f\x8b" {
 		return nil, errors.New("it is compressed: pipe it through zcat, and pass - in its place")
 	}
-	if info, err = readKeys(in, visit); err != nil {
+	info, err = readKeys(in, visit)
+	if err != nil {
 		return nil, err
 	}
 	if b, _ := in.Peek(1); len(b) > 0 {
@@ -52,7 +53,8 @@ func readFile(path string, visit func(*rdb.Key) error) (info map[string]string, 
 		return nil, err
 	}
 	defer f.Close()
-	if info, err = readAll(f, visit); err != nil {
+	info, err = readAll(f, visit)
+	if err != nil {
 		err = fmt.Errorf("%s: %w", path, err)
 	}
 	return info, err

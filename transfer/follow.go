@@ -45,7 +45,8 @@ func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, mer
 	defer source.Close()
 	f := &follower{options: from}
 	var err error
-	if f.mirror, err = newMirror(ctx, source, loader{ctx: ctx, to: to, report: r}, merges); err == nil {
+	f.mirror, err = newMirror(ctx, source, loader{ctx: ctx, to: to, report: r}, merges)
+	if err == nil {
 		f.link, err = dialReplica(ctx, from, "?", -2, &f.applied)
 	}
 	if err != nil {
@@ -88,7 +89,8 @@ func (f *follower) read() {
 		defer close(arrived)
 		for {
 			c, err := readCommand(l.in)
-			if f.broken = err; err != nil {
+			f.broken = err
+			if err != nil {
 				return
 			}
 			select {
@@ -181,7 +183,8 @@ func (f *follower) follow(ctx context.Context) error {
 		}
 		end := at.offset
 		recent, behind := end-cmp.Or(before, end), max(end-f.applied.Load(), 0)
-		switch before = end; {
+		before = end
+		switch {
 		case !told && behind <= max(caughtUp, recent):
 			told = true
 			f.report.say("caught up. To switch over, stop the writes to Redis, press Control-C here, and connect the clients to rldb")

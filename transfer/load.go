@@ -83,7 +83,8 @@ func (l *loader) add(k *rdb.Key) error {
 	if o.args == nil {
 		return l.inPieces(k)
 	}
-	if l.ops, l.bytes = append(l.ops, o), l.bytes+size; len(l.ops) < batchKeys && l.bytes < batchBytes {
+	l.ops, l.bytes = append(l.ops, o), l.bytes+size
+	if len(l.ops) < batchKeys && l.bytes < batchBytes {
 		return nil
 	}
 	return l.flush()

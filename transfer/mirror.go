@@ -97,7 +97,8 @@ func (m *mirror) apply(batch []command) error {
 		}
 	}
 	maps.DeleteFunc(m.ahead, func(_ place, offset int64) bool { return offset <= m.offset })
-	if m.repeat(); len(m.stale) < mostStale {
+	m.repeat()
+	if len(m.stale) < mostStale {
 		return nil
 	}
 	return m.copyStale()
@@ -115,7 +116,8 @@ func (m *mirror) take(c *command) error {
 		m.database = int(c.number(1))
 		return nil
 	}
-	switch m.writes++; c.name {
+	m.writes++
+	switch c.name {
 	case "SWAPDB":
 		return errors.New("a client has sent Redis SWAPDB, which cannot be followed: empty rldb, and import again")
 	case "FLUSHALL", "FLUSHDB", "FUNCTION", "SCRIPT":
@@ -130,7 +132,8 @@ func (m *mirror) take(c *command) error {
 		if err != nil {
 			return err
 		}
-		if m.plan(&part, keys); c.name == "XCLAIM" && len(keys) == 1 {
+		m.plan(&part, keys)
+		if c.name == "XCLAIM" && len(keys) == 1 {
 			m.claimed[keys[0]] = true
 		}
 	}
@@ -234,7 +237,8 @@ func (m *mirror) repeat() {
 		}
 		passed = passed || passing(r.err)
 	}
-	if m.repeats = nil; passed {
+	m.repeats = nil
+	if passed {
 		m.to.refresh(m.ctx)
 	}
 }
@@ -265,7 +269,8 @@ func (m *mirror) everywhere(c *command) error {
 	if flushes && m.merges {
 		return fmt.Errorf("a client has sent Redis %s, which would also delete the keys that rldb had before", c.name)
 	}
-	if m.repeat(); c.name == "FLUSHDB" && m.database >= databases {
+	m.repeat()
+	if c.name == "FLUSHDB" && m.database >= databases {
 		return nil
 	}
 	database := 0
@@ -357,7 +362,8 @@ func (m *mirror) store(p place, c keyCopy) (err error) {
 	m.ahead[p] = c.offset
 	m.recopied++
 	if payload, exists := item(c.replies, 0).(string); exists {
-		if k.Value, err = rdb.Restore([]byte(payload), now()); err != nil {
+		k.Value, err = rdb.Restore([]byte(payload), now())
+		if err != nil {
 			k.Value = rdb.Value{Type: rdb.Module, Lost: err.Error()}
 		}
 	}

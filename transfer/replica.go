@@ -38,12 +38,14 @@ type link struct {
 // acknowledges the offset in applied.
 func dialReplica(ctx context.Context, o *redis.Options, id string, offset int64, applied *atomic.Int64) (_ *link, err error) {
 	l := &link{stop: make(chan struct{})}
-	if l.file, err = system.TempFile(os.TempDir()); err != nil {
+	l.file, err = system.TempFile(os.TempDir())
+	if err != nil {
 		return nil, err
 	}
 	dialing := *o
 	dialing.DialTimeout = 10 * time.Second
-	if l.conn, err = redis.NewDialer(&dialing)(ctx, o.Network, o.Addr); err != nil {
+	l.conn, err = redis.NewDialer(&dialing)(ctx, o.Network, o.Addr)
+	if err != nil {
 		return nil, errors.Join(err, l.file.Close())
 	}
 	s := newSpool(l.file)
@@ -126,7 +128,8 @@ func (l *link) greet(o *redis.Options, id string, offset int64) (err error) {
 		l.id = f[1]
 		l.offset, err = strconv.ParseInt(f[2], 10, 64)
 	case f[0] == "+CONTINUE":
-		if l.id, l.offset, l.resumed = id, offset, true; len(f) > 1 {
+		l.id, l.offset, l.resumed = id, offset, true
+		if len(f) > 1 {
 			l.id = f[1]
 		}
 	default:
@@ -159,7 +162,8 @@ func (l *link) snapshot(ctx context.Context, visit func(*rdb.Key) error) (info m
 	if head[0] != '$' {
 		return nil, fmt.Errorf("it sends %.200q in the place of its keys", head)
 	}
-	if info, err = readKeys(l.in, visit); err != nil {
+	info, err = readKeys(l.in, visit)
+	if err != nil {
 		return nil, err
 	}
 	if mark, marked := strings.CutPrefix(head, "$EOF:"); marked {

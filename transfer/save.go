@@ -53,7 +53,8 @@ func SaveTo(ctx context.Context, from Source, dir string, r *Report) error {
 	}
 	defer os.Remove(f.Name())
 	err = Save(ctx, from, f, r, seriesInfo, rand.Text()+"/1")
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	err = errors.Join(err, f.Sync(), f.Close())
+	if err != nil {
 		return err
 	}
 	if err := os.Remove(backupPath(dir, 1, "index")); err != nil && !errors.Is(err, os.ErrNotExist) { // of a failed back-up

@@ -85,8 +85,15 @@ func (s *Server) client(addr string, database int) *redis.Client {
 		if addr != o.Addr {
 			o.Network = "tcp"
 		}
-		o.Addr, o.DB, o.Protocol, o.DisableIdentity, o.PoolSize = addr, database, 2, true, lanes
-		o.MaxRetries, o.DialerRetries, o.ReadTimeout, o.WriteTimeout = -1, 1, patience, patience
+		o.Addr = addr
+		o.DB = database
+		o.Protocol = 2
+		o.DisableIdentity = true
+		o.PoolSize = lanes
+		o.MaxRetries = -1
+		o.DialerRetries = 1
+		o.ReadTimeout = patience
+		o.WriteTimeout = patience
 		o.ContextTimeoutEnabled = true
 		s.clients[at] = redis.NewClient(&o)
 	}
@@ -149,7 +156,8 @@ func (s *Server) refresh(ctx context.Context) {
 	for _, addr := range s.members {
 		brief, cancel := context.WithTimeout(ctx, answerTime)
 		err := s.readMap(brief, addr)
-		if cancel(); err == nil {
+		cancel()
+		if err == nil {
 			return
 		}
 	}
@@ -160,7 +168,8 @@ func (s *Server) hanging(ctx context.Context) (addrs []string) {
 	for _, addr := range s.nodes() {
 		brief, cancel := context.WithTimeout(ctx, answerTime)
 		err := s.client(addr, 0).Ping(brief).Err()
-		if cancel(); os.IsTimeout(err) {
+		cancel()
+		if os.IsTimeout(err) {
 			addrs = append(addrs, addr)
 		}
 	}
@@ -233,7 +242,8 @@ func pipeline(ctx context.Context, c *redis.Client, ops []*op) {
 	}
 	_, failure := p.Exec(ctx)
 	for i, o := range ops {
-		switch o.reply, o.err = cmds[i].Result(); {
+		o.reply, o.err = cmds[i].Result()
+		switch {
 		case o.err == redis.Nil:
 			o.err = nil
 		case o.err == nil && o.reply == nil: // it was never sent
@@ -287,7 +297,8 @@ func (s *Server) do(ctx context.Context, ops []*op) error {
 		s.send(ctx, ops, false)
 		ops = slices.DeleteFunc(slices.Clone(ops), func(o *op) bool { return !general(o.err) })
 		for _, o := range ops {
-			if err = o.err; !passing(err) {
+			err = o.err
+			if !passing(err) {
 				break
 			}
 		}

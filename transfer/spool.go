@@ -31,7 +31,8 @@ func (s *spool) fill(from io.Reader) {
 	_, err := io.Copy(s, from)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.err = err; err == nil {
+	s.err = err
+	if err == nil {
 		s.err = io.EOF
 	}
 	s.changed.Broadcast()
@@ -62,7 +63,8 @@ func (s *spool) Read(b []byte) (n int, err error) {
 		s.changed.Wait()
 	}
 	at, left, err := s.read, s.written-s.read, s.err
-	if s.mu.Unlock(); left == 0 {
+	s.mu.Unlock()
+	if left == 0 {
 		return 0, err
 	}
 	n, err = s.file.ReadAt(b[:min(int64(len(b)), left)], at)

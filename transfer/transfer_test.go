@@ -47,7 +47,8 @@ func TestDropLimit(t *testing.T) {
 		"XADD k 1-1 LIMIT 9": "", "XADD LIMIT MAXLEN 5 1-1 LIMIT 9": "", "SORT k LIMIT 0 9": "", "XTRIM k LIMIT": "",
 	} {
 		c := command{name: strings.Fields(text)[0], words: bytes.Fields([]byte(text))}
-		if c.dropLimit(); string(bytes.Join(c.words, []byte(" "))) != cmp.Or(want, text) {
+		c.dropLimit()
+		if string(bytes.Join(c.words, []byte(" "))) != cmp.Or(want, text) {
 			t.Errorf("%s: %s", text, c.words)
 		}
 	}
@@ -136,7 +137,8 @@ func TestPlan(t *testing.T) {
 		m.expires(place{0, "known"}, 0)
 		for text := range strings.SplitSeq(commands, ";") {
 			c := command{name: strings.Fields(text)[0], words: bytes.Fields([]byte(text))}
-			if m.specs["SET"] = (keySpec{1, 1, 1, false}); !m.specs.has(c.name) {
+			m.specs["SET"] = (keySpec{1, 1, 1, false})
+			if !m.specs.has(c.name) {
 				m.specs[c.name] = m.specs["SET"]
 			}
 			if err := m.take(&c); err != nil {
@@ -150,7 +152,8 @@ func TestPlan(t *testing.T) {
 		for p := range m.stale {
 			stale = append(stale, p.name)
 		}
-		if slices.Sort(stale); fmt.Sprint(repeated, stale) != want {
+		slices.Sort(stale)
+		if fmt.Sprint(repeated, stale) != want {
 			t.Errorf("%s: %v %v, want %s", commands, repeated, stale, want)
 		}
 	}
@@ -160,7 +163,8 @@ func TestPlan(t *testing.T) {
 func TestScriptWithoutKeysIsAFinding(t *testing.T) {
 	var findings strings.Builder
 	m := &mirror{loader: loader{report: NewReport(&findings, io.Discard)}}
-	if m.plan(&command{name: "EVAL"}, nil); m.report.Faults != 1 || !strings.Contains(findings.String(), "EVAL was left out") {
+	m.plan(&command{name: "EVAL"}, nil)
+	if m.report.Faults != 1 || !strings.Contains(findings.String(), "EVAL was left out") {
 		t.Errorf("%d findings: %q", m.report.Faults, findings.String())
 	}
 }
@@ -172,7 +176,8 @@ func TestLateRepeat(t *testing.T) {
 			m := &mirror{loader: loader{ctx: t.Context(), to: answeringServer(t)}, seed: maphash.MakeSeed(), stale: map[place]bool{}, offset: 1}
 			m.plan(&command{name: "INCR", words: bytes.Fields([]byte("INCR n"))}, []place{{0, "n"}})
 			<-time.After(wait)
-			if m.repeat(); m.stale[place{0, "n"}] != (wait > 0) {
+			m.repeat()
+			if m.stale[place{0, "n"}] != (wait > 0) {
 				t.Errorf("after %v these keys are copied again: %v", wait, m.stale)
 			}
 		})

@@ -86,10 +86,12 @@ func (q *Queue) mapMemory(p *params) bool {
 	const prot, flags = unix.PROT_READ | unix.PROT_WRITE, unix.MAP_SHARED | unix.MAP_POPULATE
 	size := max(int(p.submitted.order)+4*int(p.calls), int(p.done.dones)+int(p.dones)*int(unsafe.Sizeof(completion{})))
 	var err error
-	if q.rings, err = unix.Mmap(q.fd, 0, size, prot, flags); err != nil {
+	q.rings, err = unix.Mmap(q.fd, 0, size, prot, flags)
+	if err != nil {
 		return false
 	}
-	if q.queue, err = unix.Mmap(q.fd, queueOffset, int(p.calls)*int(unsafe.Sizeof(call{})), prot, flags); err != nil {
+	q.queue, err = unix.Mmap(q.fd, queueOffset, int(p.calls)*int(unsafe.Sizeof(call{})), prot, flags)
+	if err != nil {
 		return false
 	}
 	number := func(at uint32) *uint32 { return (*uint32)(unsafe.Pointer(&q.rings[at])) }
@@ -120,7 +122,11 @@ func (q *Queue) add(op uint8, fd int, b []byte, off int64, flags uint32) {
 	}
 	q.buffers = append(q.buffers, b)
 	c := &q.calls[(*q.callTail+uint32(n))&uint32(len(q.calls)-1)]
-	c.op, c.fd, c.off, c.flags, c.index = op, int32(fd), uint64(off), flags, uint64(n)
+	c.op = op
+	c.fd = int32(fd)
+	c.off = uint64(off)
+	c.flags = flags
+	c.index = uint64(n)
 	c.addr, c.size = uint64(uintptr(unsafe.Pointer(&b[0]))), uint32(len(b))
 }
 

@@ -138,7 +138,8 @@ func TestIndexBytes(t *testing.T) {
 	const keys, every = 250_000, 4
 	l := newLoad16(engine.MetaOnly)
 	for i, n := uint64(0), 0; n < keys; i++ {
-		if l.setKey(i); l.key[0].Slot%every == 0 {
+		l.setKey(i)
+		if l.key[0].Slot%every == 0 {
 			l.do(t, e, i)
 			n++
 		}

@@ -96,7 +96,10 @@ func TestFailedWriteBack(t *testing.T) {
 			disks[dir] = newMemFS()
 		}
 		o := quiet(disks[dir])
-		o.Dir, o.Fsync, o.MergeBytesPerSecond, o.ScrubBytesPerSecond = dir, engine.FsyncAlways, 0, 0
+		o.Dir = dir
+		o.Fsync = engine.FsyncAlways
+		o.MergeBytesPerSecond = 0
+		o.ScrubBytesPerSecond = 0
 		return open(t, o)
 	}
 	crash := func(t *testing.T, e engine.Engine) { kill(t, e.(*Engine)) }

@@ -82,7 +82,8 @@ func diskUse(t *testing.T, size, segments int, segment int64) {
 	t.Logf("%d KB live, %d KB written, at most %d KB of files, %.1f %% of the bound; %d merges, %d KB merged",
 		e.ledger.live.Load()>>10, u.written>>10, most>>10, 100*share,
 		e.figures.merges.Load(), e.figures.mergedBytes.Load()>>10)
-	if m.mu.Lock(); over > 0 || m.over > 0 {
+	m.mu.Lock()
+	if over > 0 || m.over > 0 {
 		t.Errorf("the files were too large at %d writes, and at %d after the last transaction", over, m.over)
 	}
 	m.mu.Unlock()
@@ -257,7 +258,8 @@ func (m *meter) Rename(from, to string) error {
 }
 
 func (m *meter) Remove(name string) error {
-	if m.mu.Lock(); m.removes != nil {
+	m.mu.Lock()
+	if m.removes != nil {
 		m.removes()
 	}
 	m.mu.Unlock()

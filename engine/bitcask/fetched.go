@@ -71,7 +71,8 @@ func (v *fetched) fetch(w *wal, k *engine.Key, cached bool) bool {
 		if cached {
 			return false
 		}
-		if _ = w.flush(); unwritten() {
+		_ = w.flush()
+		if unwritten() {
 			return true
 		}
 	}

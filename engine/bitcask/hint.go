@@ -185,7 +185,8 @@ func readHint(f io.ReaderAt, size int64, s *segment, ahead func([]hint), apply f
 		if end {
 			n = hintEnd
 		}
-		if left -= blockHead + n; left < 0 {
+		left -= blockHead + n
+		if left < 0 {
 			return fmt.Errorf("%w: cut off", errHint)
 		}
 		if int64(cap(block)) < n {

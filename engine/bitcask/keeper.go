@@ -102,7 +102,8 @@ func (k *keeper) work() {
 			return
 		}
 		var err error
-		if more, err = k.step(); err != nil {
+		more, err = k.step()
+		if err != nil {
 			if !errors.Is(err, errQuit) {
 				k.e.log.Warn("merging or writing a hint file failed, and is tried again", "error", err)
 			}
@@ -153,7 +154,8 @@ func (k *keeper) next(all []*segment) (run, bool) {
 	}
 	room := k.reserve(next)
 	k.pace.free.Store(b.hurry() || room-next < limit/2)
-	if p.room = room; next > room {
+	p.room = room
+	if next > room {
 		r, ok = p.choose()
 	}
 	k.wakeWrites() // otherwise they would wait for the end of the next merge

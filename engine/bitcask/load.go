@@ -99,7 +99,8 @@ func (l *loader) scan(s *segment, torn bool) error {
 }
 
 func (l *loader) add(s *segment, h *hint) error {
-	if l.filling.seg = s; l.filling.add(h) {
+	l.filling.seg = s
+	if l.filling.add(h) {
 		return l.flush()
 	}
 	return nil

@@ -320,7 +320,8 @@ func (w *wal) writeChunk(c *chunk) (created bool, err error) {
 		}
 		s.file, created = f, true
 	}
-	if err = c.writeTo(s.file); err == nil {
+	err = c.writeTo(s.file)
+	if err == nil {
 		return created, nil
 	}
 	// Some bytes may have been written. They must not stay before those of the next attempt.

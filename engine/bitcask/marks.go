@@ -77,6 +77,9 @@ func (m *marks) has(off int64) bool {
 func (m *marks) drop() (freed int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	freed, m.used, m.pages, m.removed = m.used, 0, nil, true
+	freed = m.used
+	m.used = 0
+	m.pages = nil
+	m.removed = true
 	return freed
 }

@@ -181,7 +181,10 @@ func TestMergeProperty(t *testing.T) {
 				must(t, e.keeper.merge(p.run(from, to)))
 				e.ledger.reserve.Store(0) // the keeper would do this when it plans the next merge
 			},
-			"kill": func(*rapid.T) { must(t, e.Sync()); reopen(true) },
+			"kill": func(*rapid.T) {
+				must(t, e.Sync())
+				reopen(true)
+			},
 			"stop": func(*rapid.T) { reopen(false) },
 			"compare": func(rt *rapid.T) {
 				for i := range 13 {

@@ -45,7 +45,8 @@ func (m *memFS) call(what, name string) error {
 	if m.dead {
 		return errCrash
 	}
-	if m.calls++; m.calls == m.crashAt {
+	m.calls++
+	if m.calls == m.crashAt {
 		m.dead = true
 	}
 	if m.fail != nil {

@@ -93,7 +93,8 @@ func (m *merger) giveUp(err error) error {
 
 // write durably writes the new segment and its hint file, under temporary names.
 func (m *merger) write(p *pace) (err error) {
-	if m.out.file, err = m.e.fs.Create(m.temp()); err != nil {
+	m.out.file, err = m.e.fs.Create(m.temp())
+	if err != nil {
 		return err
 	}
 	f, err := m.e.fs.Create(m.hintTemp())

@@ -19,7 +19,8 @@ func (e *Engine) StartScan(sc *engine.Scan) { e.readers.Start(engine.Call{Scan: 
 func (e *Engine) runTxn(t *engine.Txn) {
 	ended, ready := e.admit(t)
 	for !ended && !ready {
-		if t.Err = e.waitForRoom(); t.Err != nil {
+		t.Err = e.waitForRoom()
+		if t.Err != nil {
 			break
 		}
 		ended, ready = e.admit(t)

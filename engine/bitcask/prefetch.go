@@ -95,7 +95,10 @@ func (e *Engine) Prefetch(keys []engine.Key, mode engine.Mode) {
 
 // read reads the entries of keys into the cache.
 func (p *prefetcher) read(keys []engine.Key) {
-	p.reads, p.at, p.from, p.room = p.reads[:0], p.at[:0], p.from[:0], p.room[:0]
+	p.reads = p.reads[:0]
+	p.at = p.at[:0]
+	p.from = p.from[:0]
+	p.room = p.room[:0]
 	p.txn.Keys, p.txn.Mode, p.txn.Step = keys, engine.Read, p
 	p.e.index.Try(&p.txn)
 	p.txn.Keys = nil

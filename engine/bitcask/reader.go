@@ -35,7 +35,8 @@ func Read(dir string, disk FS, f func(engine.Reader) error) (err error) {
 	}
 	for _, s := range c.segments {
 		if s.mayBeTorn(c.clean) {
-			if s.synced, err = s.syncedTo(); err != nil {
+			s.synced, err = s.syncedTo()
+			if err != nil {
 				for _, s := range c.segments {
 					s.release()
 				}

@@ -25,7 +25,8 @@ func (e *Engine) recover() error {
 		return err
 	}
 	e.clean = c.clean
-	if err = e.secure(c); err == nil {
+	err = e.secure(c)
+	if err == nil {
 		err = e.checkList(c)
 	}
 	if err == nil {
@@ -146,7 +147,8 @@ func (s *segment) mayBeTorn(clean bool) bool { return !clean && !s.hasHint && s.
 
 // renew replaces the file of a segment by a durable copy.
 func (e *Engine) renew(s *segment) (err error) {
-	if s.synced, err = s.syncedTo(); err != nil {
+	s.synced, err = s.syncedTo()
+	if err != nil {
 		return err
 	}
 	size := s.size.Load()

@@ -9,7 +9,8 @@ import (
 
 // TryScan executes sc if it needs no values, because the index has everything else.
 func (e *Engine) TryScan(sc *engine.Scan) bool {
-	if sc.Err = e.check(); sc.Err != nil {
+	sc.Err = e.check()
+	if sc.Err != nil {
 		return true
 	}
 	if sc.Values {
@@ -131,13 +132,15 @@ func (p *pager) pass(k engine.Key, e engine.Entry) bool {
 	f := &p.page[p.next].fetched
 	if !f.have || !bytes.Equal(p.page[p.next].key.Name, k.Name) || f.loc != parseLocation(e.Value) {
 		f = &fetched{} // the entry is new or has changed
-		if p.load(f, &k, e); !f.have {
+		p.load(f, &k, e)
+		if !f.have {
 			return false
 		}
 	} else {
 		p.next++
 	}
-	if p.sc.Err = f.err; f.err != nil {
+	p.sc.Err = f.err
+	if f.err != nil {
 		return false
 	}
 	p.at, p.name, p.within = k.Hash, append(p.name[:0], k.Name...), true

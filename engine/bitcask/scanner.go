@@ -113,15 +113,20 @@ func (s *scanner) next() (it item, ok bool, err error) {
 	case err != nil:
 		return it, false, err
 	case !valid:
-		if it.end, err = s.resync(s.off + 1); err != nil {
+		it.end, err = s.resync(s.off + 1)
+		if err != nil {
 			return it, false, err
 		}
 	case s.off+h.size() <= s.size:
 		it.entryHead, it.end = h, s.off+h.size()
-		if it.skipped = h.kind == kindPut && s.skip != nil && s.skip(s.off); it.skipped {
+		it.skipped = h.kind == kindPut && s.skip != nil && s.skip(s.off)
+		if it.skipped {
 			it.state = intact
-		} else if it.state, err = s.body(&it); err != nil {
-			return it, false, err
+		} else {
+			it.state, err = s.body(&it)
+			if err != nil {
+				return it, false, err
+			}
 		}
 	}
 	s.off = it.end
@@ -164,7 +169,8 @@ func (s *scanner) body(it *item) (state, error) {
 	if err != nil {
 		return unreadable, err
 	}
-	switch it.key = key; {
+	it.key = key
+	switch {
 	case crc32.Checksum(key, castagnoli) != it.keyCRC || it.spaced && !it.hint().hasSpace():
 		return badKey, nil
 	case crc != it.valCRC:

@@ -159,7 +159,8 @@ func (w *wal) takeReached() (over []waiter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.mu.waiters = slices.DeleteFunc(w.mu.waiters, func(one waiter) (reached bool) {
-		if reached, one.err = w.reached(one.pos, one.durable); reached {
+		reached, one.err = w.reached(one.pos, one.durable)
+		if reached {
 			over = append(over, one)
 		}
 		return reached

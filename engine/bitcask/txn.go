@@ -81,7 +81,8 @@ func (e *Engine) Try(t *engine.Txn) bool {
 // wait for room in the tail or on the disk.
 func (e *Engine) admit(t *engine.Txn) (ended, ready bool) {
 	t.Prepare()
-	if t.Err = e.check(); t.Err != nil {
+	t.Err = e.check()
+	if t.Err != nil {
 		return true, false
 	}
 	for i := range t.Keys {
@@ -93,7 +94,8 @@ func (e *Engine) admit(t *engine.Txn) (ended, ready bool) {
 	if t.Mode == engine.Read {
 		return false, true
 	}
-	if t.Err = e.health.Refusal(); t.Err != nil {
+	t.Err = e.health.Refusal()
+	if t.Err != nil {
 		return true, false
 	}
 	return false, e.ledger.pending.Load() < e.opts.TailBytes && e.wal.unsettled.Load() < maxUnsettled && !e.keeper.behind()
@@ -108,7 +110,8 @@ func (e *Engine) newOp(t *engine.Txn) *op {
 	o.e, o.t = e, t
 	t.Source = o
 	o.inner.Keys, o.inner.Step, o.inner.Mode = t.Keys, o, engine.Read
-	if o.inner.Touch = t.Touch; t.Mode != engine.Read {
+	o.inner.Touch = t.Touch
+	if t.Mode != engine.Read {
 		o.inner.Mode = engine.Write // MetaOnly needs the location, too
 	}
 	if len(t.Keys) > cap(o.values) {
@@ -178,7 +181,8 @@ func (o *op) Decide(x *engine.Txn) {
 		return
 	}
 	for i := range o.values {
-		if o.t.Err = o.values[i].err; o.t.Err != nil {
+		o.t.Err = o.values[i].err
+		if o.t.Err != nil {
 			o.decided = true
 			return
 		}
@@ -215,7 +219,8 @@ func (o *op) look(i int, old *engine.Entry) {
 			o.missing = true // and fetch returns false
 			return
 		}
-		if v.fromTail(o.e.wal, s, &o.t.Keys[i], o.locked); !v.have {
+		v.fromTail(o.e.wal, s, &o.t.Keys[i], o.locked)
+		if !v.have {
 			v.fromCache(&o.e.cache, s, &o.t.Keys[i])
 		}
 	}

@@ -73,7 +73,8 @@ func (v *Verified) segment(s *segment, disk FS, clean bool, report func(Problem)
 	v.Segments++
 	torn := s.mayBeTorn(clean)
 	if torn {
-		if s.synced, err = s.syncedTo(); err != nil {
+		s.synced, err = s.syncedTo()
+		if err != nil {
 			return err
 		}
 	}

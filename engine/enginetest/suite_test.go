@@ -71,7 +71,8 @@ func (s *simple) txn(t *engine.Txn) {
 	defer s.mu.Unlock()
 	t.Prepare()
 	t.Source = s
-	if t.Err = s.check(); t.Err == nil {
+	t.Err = s.check()
+	if t.Err == nil {
 		s.decide(t)
 	}
 }
@@ -111,7 +112,8 @@ func (s *simple) decide(t *engine.Txn) {
 func (s *simple) scan(sc *engine.Scan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if sc.Err = s.check(); sc.Err != nil {
+	sc.Err = s.check()
+	if sc.Err != nil {
 		return
 	}
 	at := Place{sc.Slot, sc.Space}

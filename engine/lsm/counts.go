@@ -99,7 +99,8 @@ func (c *counts) decode(b []byte) bool {
 		var v [3]uint64
 		for i := range v {
 			n := 0
-			if v[i], n = binary.Uvarint(b); n <= 0 {
+			v[i], n = binary.Uvarint(b)
+			if n <= 0 {
 				return false
 			}
 			b = b[n:]
@@ -133,8 +134,10 @@ func (c *counts) load(db *pebble.DB) (note []byte, ok bool, err error) {
 	if b == nil || err != nil {
 		return nil, false, err
 	}
-	if ok = c.decode(b); ok {
-		if note, err = getCopy(db, noteKey); err != nil {
+	ok = c.decode(b)
+	if ok {
+		note, err = getCopy(db, noteKey)
+		if err != nil {
 			return nil, false, err
 		}
 	}

@@ -93,10 +93,12 @@ func (e *Engine) open() (err error) {
 	if err := engine.MakeDir(files{o.FS}, o.Dir); err != nil {
 		return fmt.Errorf("lsm: %w", err)
 	}
-	if e.lock, err = lockDir(o.FS, o.Dir); err != nil {
+	e.lock, err = lockDir(o.FS, o.Dir)
+	if err != nil {
 		return err
 	}
-	if e.format, err = engine.CheckDir(files{o.FS}, o.Dir, Name, true); err != nil {
+	e.format, err = engine.CheckDir(files{o.FS}, o.Dir, Name, true)
+	if err != nil {
 		return err
 	}
 	last, err := readRun(o.FS, o.Dir)
@@ -110,7 +112,8 @@ func (e *Engine) open() (err error) {
 	}
 	e.db, err = pebble.Open(o.Dir, e.pebbleOptions())
 	if err != nil && pebble.IsCorruptionError(err) && last.lostPower(o.boot) {
-		if err = cutLog(o.FS, o.Dir, o.Log); err == nil {
+		err = cutLog(o.FS, o.Dir, o.Log)
+		if err == nil {
 			e.db, err = pebble.Open(o.Dir, e.pebbleOptions())
 		}
 	}

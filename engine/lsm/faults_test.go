@@ -345,7 +345,10 @@ func TestReadsWait(t *testing.T) {
 	e := on(t, vfs.NewMem(), &faults{}, engine.FsyncEverySec)
 	gate := make(chan error)
 	sync := e.flusher.sync
-	e.flusher.sync = func() error { <-gate; return sync() }
+	e.flusher.sync = func() error {
+		<-gate
+		return sync()
+	}
 	written, err := start(e, 1, "k", "v")
 	must(t, err)
 	read := func(slot uint16) engine.Position {

@@ -106,7 +106,8 @@ func killOne(t *testing.T, fsync engine.Fsync, dir string, acked map[int]int, af
 			break // an incomplete line
 		}
 		acked[key] = max(acked[key], value)
-		if n++; n == after {
+		n++
+		if n == after {
 			must(t, cmd.Process.Kill())
 		}
 	}

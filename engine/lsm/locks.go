@@ -95,7 +95,8 @@ func (h *held) unlock(again bool) {
 		}
 		h.has[slot/64] = 0
 	}
-	if h.slots = h.slots[:0]; cap(h.slots) > 4*engine.Slots {
+	h.slots = h.slots[:0]
+	if cap(h.slots) > 4*engine.Slots {
 		h.slots = nil
 	}
 	if again {

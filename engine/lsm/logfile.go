@@ -56,7 +56,8 @@ func (f *logFile) write(p []byte) {
 	n := 0
 	if f.File != nil || f.create(true) {
 		var err error
-		if n, err = f.File.Write(p); err != nil {
+		n, err = f.File.Write(p)
+		if err != nil {
 			_ = f.disk.health.Pause(err)
 		}
 		if n > 0 {

@@ -12,7 +12,8 @@ func (r *reader) scan(sc *engine.Scan) {
 	lock := &r.engine.locks[sc.Slot]
 	lock.RLock()
 	defer lock.RUnlock()
-	if sc.Err = r.visit(sc); sc.Err != nil {
+	sc.Err = r.visit(sc)
+	if sc.Err != nil {
 		sc.Err = r.engine.health.readFailed(sc.Err)
 	}
 }

@@ -85,7 +85,8 @@ func (f *flusher) round() {
 	target := f.commits.Load()
 	var err error
 	if target > f.durable.Load() {
-		if err = f.sync(); err == nil {
+		err = f.sync()
+		if err == nil {
 			f.durable.Store(target)
 		}
 	}
@@ -151,7 +152,8 @@ func (e *Engine) syncAlways() error {
 	e.disk.always.Store(true)
 	err := e.sync()
 	if err == nil {
-		if err = e.writeRun(engine.FsyncAlways); err != nil {
+		err = e.writeRun(engine.FsyncAlways)
+		if err != nil {
 			// The file may already say always, which would mislead the next process.
 			err = errors.Join(err, e.writeRun(e.Fsync()))
 		}

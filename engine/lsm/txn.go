@@ -22,7 +22,8 @@ type reader struct {
 // txn executes t.
 func (r *reader) txn(t *engine.Txn) {
 	t.Prepare()
-	if t.Err = r.engine.admit(t); t.Err != nil {
+	t.Err = r.engine.admit(t)
+	if t.Err != nil {
 		return
 	}
 	t.Source = r
@@ -38,7 +39,8 @@ func (r *reader) try(t *engine.Txn) (ended bool) {
 	r.held.lock()
 	defer func() { r.held.unlock(!ended) }()
 	defer r.release()
-	if _, t.Err = r.read(t); t.Err != nil {
+	_, t.Err = r.read(t)
+	if t.Err != nil {
 		return true
 	}
 	t.Step.Decide(t)

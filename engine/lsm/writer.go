@@ -140,7 +140,8 @@ func (w *writer) round() {
 func (w *writer) admitted() []*engine.Txn {
 	keys := 0
 	for n, t := range w.waiting {
-		if keys += len(t.Keys); n > 0 && keys > w.bounds.keys {
+		keys += len(t.Keys)
+		if n > 0 && keys > w.bounds.keys {
 			return w.waiting[:n]
 		}
 		t.Prepare()

@@ -230,7 +230,10 @@ func (a *arena) release() {
 	for _, c := range a.chunks {
 		unmapMemory(c)
 	}
-	a.chunks, a.large, a.rest, a.small = nil, nil, nil, nil
+	a.chunks = nil
+	a.large = nil
+	a.rest = nil
+	a.small = nil
 	a.free, a.dirty = [orders][]block{}, 0
 	a.used.Store(0)
 }

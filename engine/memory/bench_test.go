@@ -155,7 +155,10 @@ func BenchmarkDelete(b *testing.B) {
 
 type counter int
 
-func (c *counter) Visit(engine.Key, engine.Entry) bool { *c++; return true }
+func (c *counter) Visit(engine.Key, engine.Entry) bool {
+	*c++
+	return true
+}
 
 // BenchmarkScan scans whole slots. With few keys most of them are empty.
 func BenchmarkScan(b *testing.B) {

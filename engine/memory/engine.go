@@ -56,7 +56,8 @@ func (e *Engine) check() error {
 // TryScan runs sc. The slot's shard stays locked meanwhile. A visitor must therefore end a long
 // scan early; the caller can continue from the last hash.
 func (e *Engine) TryScan(sc *engine.Scan) bool {
-	if sc.Err = e.check(); sc.Err != nil {
+	sc.Err = e.check()
+	if sc.Err != nil {
 		return true
 	}
 	s := &e.shards[shardOf(sc.Slot)]

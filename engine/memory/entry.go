@@ -114,7 +114,8 @@ func (e entry) set(ch *engine.Change) {
 	} else {
 		binary.PutUvarint(e[at:], uint64(n))
 	}
-	if *e.meta() = ch.Meta; ch.Use != 0 {
+	*e.meta() = ch.Meta
+	if ch.Use != 0 {
 		e.setUse(ch.Use)
 	}
 }

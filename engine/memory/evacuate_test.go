@@ -190,7 +190,8 @@ func TestEntriesThatVary(t *testing.T) {
 			}
 		}
 	}
-	if verify(t, e); inUse(e) > fresh*3/2 {
+	verify(t, e)
+	if inUse(e) > fresh*3/2 {
 		t.Errorf("%d bytes are in use, %d in a new engine with as much data", inUse(e), fresh)
 	}
 }

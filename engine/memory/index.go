@@ -237,7 +237,8 @@ func (s *shard) buildNode(cells []cell, bits uint) (link, error) {
 			n++
 		}
 		s.steps += n
-		if children[child], err = s.build(cells[:n], bits+fanBits); err != nil {
+		children[child], err = s.build(cells[:n], bits+fanBits)
+		if err != nil {
 			s.unbuild(&l)
 			return link{}, err
 		}

@@ -164,7 +164,10 @@ func TestNoAllocation(t *testing.T) {
 	}
 	i := uint64(0)
 	for name, l := range map[string]*load{"get": gets, "overwrite": sets} {
-		if n := testing.AllocsPerRun(500, func() { i++; l.run(e, i%1000) }); n != 0 {
+		if n := testing.AllocsPerRun(500, func() {
+			i++
+			l.run(e, i%1000)
+		}); n != 0 {
 			t.Errorf("%s allocates %v times", name, n)
 		}
 	}

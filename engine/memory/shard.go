@@ -76,11 +76,15 @@ func (s *shard) root(place uint16) *root {
 
 // read sets to to the entry at a location, and touches it unless touch is nil.
 func (s *shard) read(at location, mode engine.Mode, touch engine.Toucher, to *engine.Entry) {
-	if *to = (engine.Entry{}); at.ref == 0 {
+	*to = (engine.Entry{})
+	if at.ref == 0 {
 		return
 	}
 	e := s.heap.entry(at.ref)
-	to.Found, to.Meta, to.Use, to.Ref = true, *e.meta(), e.use(), uint32(at.ref)
+	to.Found = true
+	to.Meta = *e.meta()
+	to.Use = e.use()
+	to.Ref = uint32(at.ref)
 	if touch != nil {
 		e.setUse(touch.Touch(to.Use))
 	}
@@ -152,7 +156,8 @@ func (s *shard) overwrite(r ref, ch *engine.Change) {
 // replace replaces the key's object with the staged object r.
 func (s *shard) replace(at location, r ref) {
 	now, old := s.heap.entry(r), s.heap.entry(at.ref)
-	if s.live += now.live() - old.live(); now.use() == 0 {
+	s.live += now.live() - old.live()
+	if now.use() == 0 {
 		now.setUse(old.use())
 	}
 	t := s.heap.table(at.link)

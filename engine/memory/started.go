@@ -188,7 +188,8 @@ func (e *Engine) commit(t *engine.Txn, set uint64) error {
 	large := make([]ref, len(t.Keys))
 	for i := range t.Keys {
 		var err error
-		if large[i], err = e.stageLarge(&t.Keys[i], &t.New[i]); err != nil {
+		large[i], err = e.stageLarge(&t.Keys[i], &t.New[i])
+		if err != nil {
 			e.lock(set)
 			defer e.unlock(set)
 			e.discard(t, large, 0)

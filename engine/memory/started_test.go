@@ -102,7 +102,8 @@ func TestStartedIsAtomic(t *testing.T) {
 					}
 				}}
 				x := &engine.Txn{Mode: engine.Write, Step: a, Keys: keys}
-				if x.Keys = append([]engine.Key(nil), keys...); rnd.IntN(2) == 0 {
+				x.Keys = append([]engine.Key(nil), keys...)
+				if rnd.IntN(2) == 0 {
 					x.Keys[0], x.Keys[2] = x.Keys[2], x.Keys[0]
 				}
 				if !e.Try(x) {
@@ -148,7 +149,8 @@ func TestStartedWithoutMemory(t *testing.T) {
 		t.Errorf("%d bytes are in use, %d before", got, used)
 	}
 	x, done = start(&e, engine.Write, putBytes(make([]byte, 9<<20)), keys[0])
-	if <-done; x.Err != nil {
+	<-done
+	if x.Err != nil {
 		t.Error(x.Err)
 	}
 }

@@ -34,9 +34,14 @@ func (e *Engine) try(t *engine.Txn) bool {
 func (e *Engine) admit(t *engine.Txn) bool {
 	t.Prepare()
 	l := &t.Locks
-	l.Held, l.Needed, l.Fixed, l.Wait, l.Blocked = 0, 0, true, e.index, false
+	l.Held = 0
+	l.Needed = 0
+	l.Fixed = true
+	l.Wait = e.index
+	l.Blocked = false
 	t.Source = e
-	if t.Err = e.check(); t.Err != nil {
+	t.Err = e.check()
+	if t.Err != nil {
 		return false
 	}
 	for i := range t.Keys {
@@ -58,7 +63,8 @@ func (e *Engine) tryOne(t *engine.Txn) bool {
 	defer s.mu.Unlock()
 	t.Locks.Held, t.Locks.Fixed = 1<<n, true
 	at := s.find(k)
-	if t.Locks.Blocked = s.size(at) > engine.Large && !t.Locks.Wait && !t.Parts || s.isMarked(k); t.Locks.Blocked {
+	t.Locks.Blocked = s.size(at) > engine.Large && !t.Locks.Wait && !t.Parts || s.isMarked(k)
+	if t.Locks.Blocked {
 		return false
 	}
 	s.read(at, t.Mode, t.Touch, &t.Old[0])
@@ -104,7 +110,8 @@ func (e *Engine) tryMany(t *engine.Txn) bool {
 		s := &e.shards[shardOf(k.Slot)]
 		at := location{ref: s.refOf(k, likely[i%fetchKeys])}
 		size += s.size(at)
-		if t.Locks.Blocked = size > engine.Large && !t.Locks.Wait || s.isMarked(k); t.Locks.Blocked {
+		t.Locks.Blocked = size > engine.Large && !t.Locks.Wait || s.isMarked(k)
+		if t.Locks.Blocked {
 			return false
 		}
 		s.read(at, t.Mode, t.Touch, &t.Old[i])

@@ -125,7 +125,11 @@ func (p *Party) begin() {
 	t := p.proposal
 	t.rounds++
 	t.ballot = Ballot{max(t.minRound, p.voter.at(t.mine.Number).Promised.Round) + 1, p.self}
-	t.value, t.voted, t.accepting, t.age, t.answered = t.mine, Ballot{}, false, 0, map[ring.ID]bool{}
+	t.value = t.mine
+	t.voted = Ballot{}
+	t.accepting = false
+	t.age = 0
+	t.answered = map[ring.ID]bool{}
 	p.ask()
 }
 
@@ -232,7 +236,8 @@ func (p *Party) Tick() {
 		return
 	}
 	if t.pause > 0 {
-		if t.pause--; t.pause == 0 {
+		t.pause--
+		if t.pause == 0 {
 			p.begin()
 		}
 		return

@@ -165,9 +165,13 @@ func (c *Coder) Part(format func(*Coder)) {
 	c.Count(&size, len(c.b))
 	if !c.decoding {
 		c.b = append(c.b, part...)
-	} else if part = c.take(size); c.err == nil {
-		if c.err = Decode(part, format); c.err != nil {
-			c.b = nil
+	} else {
+		part = c.take(size)
+		if c.err == nil {
+			c.err = Decode(part, format)
+			if c.err != nil {
+				c.b = nil
+			}
 		}
 	}
 }

@@ -40,7 +40,8 @@ func (c *changing) decide(second []int, moving bool, then func(*simNode)) {
 		}
 		c.later(x, most, func() {
 			if v := c.view(x.i, number, current, second); c.at[x.i].number < number {
-				if v.moving = moving; c.fault == oneRing {
+				v.moving = moving
+				if c.fault == oneRing {
 					v.second = nil
 				}
 				c.at[x.i] = v
@@ -203,7 +204,10 @@ func ringRun(t testing.TB, seed uint64, f fault, ops int) *changing {
 
 // TestOneKeyIsLinearizableWhileTheRingChanges, whenever each node adopts the decisions, and whichever nodes are paused.
 func TestOneKeyIsLinearizableWhileTheRingChanges(t *testing.T) {
-	runs, restarts, changes, failed := 0, int64(0), 0, int64(0)
+	runs := 0
+	restarts := int64(0)
+	changes := 0
+	failed := int64(0)
 	eachSeed(t, 150, func(t *testing.T, seed uint64) {
 		runs++
 		c := ringRun(t, seed, none, 22)

@@ -221,7 +221,8 @@ func TestIncrsAreCounted(t *testing.T) {
 			attempted++
 			s.end(func(done func(error)) {
 				x.incr("n", func(_ int, err error) {
-					if done(err); err == nil {
+					done(err)
+					if err == nil {
 						acked++
 					}
 				})

@@ -231,12 +231,14 @@ func (m *compared) ask(c *Coordinator, ring uint64) {
 	hash, err := task.Await(context.Background(), c.o.Tasks, func(done func(HashAnswer, error)) {
 		c.o.Peers.Hash(m.node, ring, []engine.Key{replica.KeyOf([]byte("any"))}, done)
 	})
-	if m.current = hash.Current; err == nil {
+	m.current = hash.Current
+	if err == nil {
 		m.digests, err = task.Await(context.Background(), c.o.Tasks, func(done func([]uint64, error)) {
 			c.o.Peers.Digests(m.node, Ring{Number: ring}, m.slots, done)
 		})
 	}
-	if m.newer = newerRing(err); err != nil || len(m.digests) != len(m.slots) {
+	m.newer = newerRing(err)
+	if err != nil || len(m.digests) != len(m.slots) {
 		m.digests = nil
 	}
 }

@@ -15,7 +15,8 @@ func (s *sim) clear(node int, slots *replica.SlotSet) (n int64, err error) {
 		n, err = s.nodes[node].c.Clear(slots)
 		ended = true
 	})
-	if s.run(); !ended {
+	s.run()
+	if !ended {
 		s.t.Fatal("Clear has no end")
 	}
 	return n, err

@@ -142,7 +142,8 @@ func TestWhatIsOnlyReadIsChecked(t *testing.T) {
 			clean := false
 			s.nodes[i].start([]string{"{t}a", "{t}b"}, replica.Write, Call{}, func(x *replica.Txn) {
 				v, _ := x.Get(1 - writes)
-				if clean = string(v) == "0"; clean {
+				clean = string(v) == "0"
+				if clean {
 					x.Set(writes, []byte("1"), 0)
 				}
 			}, func(err error) {

@@ -140,7 +140,8 @@ func (d *conditional) send() (retry bool, err error) {
 		case err != nil:
 			return false, err
 		}
-		if d.route = next; v != quorum.NoQuorum {
+		d.route = next
+		if v != quorum.NoQuorum {
 			return true, nil
 		}
 		d.c.turns.decides(d.ticket, true)
@@ -172,7 +173,8 @@ func (d *conditional) exchange(sent bool) (v quorum.Verdict, accepted int) {
 				d.mergeHere()
 			}
 		}
-		if v, accepted = q.Verdict(); v != quorum.Pending {
+		v, accepted = q.Verdict()
+		if v != quorum.Pending {
 			return v, accepted
 		}
 		effects = nil

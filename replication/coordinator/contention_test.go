@@ -19,7 +19,8 @@ func TestContentionIsNoLossOfQuorum(t *testing.T) {
 			x, left := s.nodes[client%3], each
 			var next func()
 			next = func() {
-				if left--; left < 0 {
+				left--
+				if left < 0 {
 					return
 				}
 				x.incr("n", func(_ int, err error) {
@@ -40,7 +41,12 @@ func TestContentionIsNoLossOfQuorum(t *testing.T) {
 		}
 		for _, x := range s.nodes {
 			got := ""
-			s.must(func(done func(error)) { x.get("n", func(v string, err error) { got = v; done(err) }) })
+			s.must(func(done func(error)) {
+				x.get("n", func(v string, err error) {
+					got = v
+					done(err)
+				})
+			})
 			if got != strconv.Itoa(acked) {
 				t.Errorf("seed %d: node %d has counted %s of %d", seed, x.i, got, acked)
 			}

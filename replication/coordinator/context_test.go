@@ -34,7 +34,8 @@ func TestTwentyPutsWithOneContext(t *testing.T) {
 		for i := range 20 {
 			node := s.rng.IntN(3)
 			s.nodes[node].c.Put(replica.KeyOf([]byte("k")), w.Vector, true, []byte{byte(i)}, 0, Quorum{}, nil, func(v record.Vector, err error) {
-				switch ended++; {
+				ended++
+				switch {
 				case err == nil && v.Covers(w.Vector):
 					ok[node]++
 				case !errors.Is(err, ErrStale):
@@ -76,20 +77,24 @@ func TestPutAndDeleteWithContext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = put(1, beside, true, "c"); !errors.Is(err, ErrStale) {
+	_, err = put(1, beside, true, "c")
+	if !errors.Is(err, ErrStale) {
 		t.Fatalf("the context of who has not seen a: %v", err)
 	}
-	if _, err = put(2, a, true, "c"); !errors.Is(err, ErrStale) {
+	_, err = put(2, a, true, "c")
+	if !errors.Is(err, ErrStale) {
 		t.Fatalf("an overtaken context: %v", err)
 	}
 	w, _ := s.rldbGet(0, "k")
 	if len(w.Values) != 2 {
 		t.Fatalf("%+v", w)
 	}
-	if _, err = put(2, w.Vector, true, "c"); err != nil {
+	_, err = put(2, w.Vector, true, "c")
+	if err != nil {
 		t.Fatal(err)
 	}
-	if w, _ = s.rldbGet(1, "k"); len(w.Values) != 1 || string(w.Values[0].Value) != "c" {
+	w, _ = s.rldbGet(1, "k")
+	if len(w.Values) != 1 || string(w.Values[0].Value) != "c" {
 		t.Fatalf("%+v", w)
 	}
 	del := func(ctx record.Vector) (removed int, err error) {
@@ -113,7 +118,8 @@ func TestPutAndDeleteWithContext(t *testing.T) {
 	if v := s.mustGet(2, "k"); v != "d" {
 		t.Fatalf("%q: what the context had not seen stays", v)
 	}
-	if w, _ = s.rldbGet(1, "k"); len(w.Values) != 1 {
+	w, _ = s.rldbGet(1, "k")
+	if len(w.Values) != 1 {
 		t.Fatalf("%+v", w)
 	}
 	if n, err := del(w.Vector); n != 1 || err != nil {

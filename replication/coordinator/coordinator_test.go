@@ -122,7 +122,8 @@ func TestPipelinedCommandsOnOneKeyAreInOrder(t *testing.T) {
 			case 0:
 				n = 1000 * (i + 1)
 				s.nodes[0].set("k", fmt.Sprint(n), func(err error) {
-					if ended++; err != nil {
+					ended++
+					if err != nil {
 						t.Errorf("seed %d: SET: %v", seed, err)
 					}
 				})
@@ -130,7 +131,8 @@ func TestPipelinedCommandsOnOneKeyAreInOrder(t *testing.T) {
 				n++
 				want := n
 				s.nodes[0].incr("k", func(got int, err error) {
-					if ended++; err != nil || got != want {
+					ended++
+					if err != nil || got != want {
 						t.Fatalf("seed %d: INCR %d: %v, want %d", seed, got, err, want)
 					}
 				})
@@ -138,7 +140,8 @@ func TestPipelinedCommandsOnOneKeyAreInOrder(t *testing.T) {
 		}
 		want := fmt.Sprint(n)
 		s.nodes[0].get("k", func(got string, err error) {
-			if ended++; err != nil || got != want && n != 0 {
+			ended++
+			if err != nil || got != want && n != 0 {
 				t.Fatalf("seed %d: GET %q: %v, want %s", seed, got, err, want)
 			}
 		})
@@ -180,7 +183,8 @@ func TestManyKeysAtOnce(t *testing.T) {
 			}, done)
 		})
 	}
-	if mget(0); got != "xxx" || s.sent != 1 {
+	mget(0)
+	if got != "xxx" || s.sent != 1 {
 		t.Fatalf("%q after %d calls", got, s.sent)
 	}
 	s.lose = func(kind string, from, to int) bool { return to == 2 }
@@ -190,7 +194,8 @@ func TestManyKeysAtOnce(t *testing.T) {
 	for _, x := range s.nodes {
 		clear(x.suspects)
 	}
-	if mget(2); got != "yyx" {
+	mget(2)
+	if got != "yyx" {
 		t.Fatalf("%q", got)
 	}
 	s.run()
@@ -220,7 +225,8 @@ func TestManyKeysAtOnce(t *testing.T) {
 		t.Fatal("MSETNX")
 	}
 	keys = []string{"{a}3", "{a}4", "{a}5"}
-	if mget(0); got != "xzz" {
+	mget(0)
+	if got != "xzz" {
 		t.Fatal(got)
 	}
 }

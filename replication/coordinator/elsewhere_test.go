@@ -82,7 +82,8 @@ func TestPartsKeepTheirPlaces(t *testing.T) {
 	first := all.enter()
 	w.wrote(acknowledged{number: first + 2, others: 1})
 	w.wrote(acknowledged{number: all.part(1).enter(), others: 2})
-	if w.leave(); w.mu.open != 1 {
+	w.leave()
+	if w.mu.open != 1 {
 		t.Errorf("%d writes are open, want the part", w.mu.open)
 	}
 	if others, _ := w.Copies(); others != 1 {

@@ -119,7 +119,8 @@ func mergeInto(x *replica.Records, i int, w *record.Versioned, held *HeldAnswer)
 		x.Put(i, &m)
 	}
 	held.Logged = x.Logged(i)
-	if held.Unseen = m.Unseen(nil, w); len(held.Unseen) > 0 {
+	held.Unseen = m.Unseen(nil, w)
+	if len(held.Unseen) > 0 {
 		held.Vector = slices.Clone(m.Vector)
 	}
 }

@@ -79,7 +79,8 @@ func (c *Coordinator) startLogged(x *Call) {
 
 // jobOf returns the job of a call.
 func (c *Coordinator) jobOf(x *Call) *exact.Job {
-	if x.c = c; x.Txn.Writes() {
+	x.c = c
+	if x.Txn.Writes() {
 		x.number = x.enter()
 	}
 	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x), Separate: x.Separate}

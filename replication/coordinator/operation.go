@@ -65,7 +65,8 @@ func (o *operation) answer(x *Call, err error) {
 	if err != nil {
 		o.records, o.pos = nil, 0
 	}
-	if o.copies.answer(len(o.records) > 0, o.elsewhere(), o.pos); err == errLogged {
+	o.copies.answer(len(o.records) > 0, o.elsewhere(), o.pos)
+	if err == errLogged {
 		o.c.startLogged(x) // in the keys' turn, so that later writes follow
 		return
 	}
@@ -119,7 +120,8 @@ func (x *Call) decide(old []found) (changes []change, _ error) {
 	for i := range old {
 		t.Load(i, &old[i].record, old[i].damaged)
 	}
-	if t.RunStep(); t.NeedsLog() {
+	t.RunStep()
+	if t.NeedsLog() {
 		x.Collections = true
 		return nil, errLogged
 	}

@@ -67,8 +67,11 @@ func (w *overwrite) run() error {
 	var err error
 	if w.stored {
 		sends = w.chooseTargets()
-	} else if sends, err = w.store(); err != nil || len(w.records) == 0 {
-		return err
+	} else {
+		sends, err = w.store()
+		if err != nil || len(w.records) == 0 {
+			return err
+		}
 	}
 	w.stored = true
 	if err := w.complete(sends); err != nil {
@@ -122,7 +125,8 @@ func (w *overwrite) store() ([]quorum.Effect, error) {
 			return sends, cmp.Or(w.err, err)
 		}
 		var err error
-		if w.route, err = w.reroute(w.newest(), true); err != nil {
+		w.route, err = w.reroute(w.newest(), true)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -150,7 +154,8 @@ func (w *overwrite) decideHere(x *replica.Records) {
 	}
 	old := make([]found, len(w.keys))
 	for i := range old {
-		if w.logged = w.logged || x.Logged(i); w.logged && w.diverts {
+		w.logged = w.logged || x.Logged(i)
+		if w.logged && w.diverts {
 			w.err = errLogged
 			return
 		}
@@ -163,10 +168,12 @@ func (w *overwrite) decideHere(x *replica.Records) {
 			old[i].record = record.Merge(&old[i].record, &w.read[i].record)
 		}
 	}
-	if w.changes, w.err = w.decide(old); w.err != nil || len(w.changes) == 0 {
+	w.changes, w.err = w.decide(old)
+	if w.err != nil || len(w.changes) == 0 {
 		return
 	}
-	if w.err = w.makeRecords(w.changes, old, 0); w.err != nil {
+	w.err = w.makeRecords(w.changes, old, 0)
+	if w.err != nil {
 		return
 	}
 	for j, y := range w.changes {
@@ -184,7 +191,8 @@ func (w *overwrite) complete(effects []quorum.Effect) error {
 				return w.settle(w.W)
 			}
 			var err error
-			if effects, err = w.reissue(effects[1:]); err != nil {
+			effects, err = w.reissue(effects[1:])
+			if err != nil {
 				return err
 			}
 		}

@@ -39,13 +39,18 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	if q == nil {
 		q = new(quickRead)
 	}
-	q.route, q.x, q.nothing, q.logged, q.contacts = r, x, 0, 0, q.contacts[:0]
+	q.route = r
+	q.x = x
+	q.nothing = 0
+	q.logged = 0
+	q.contacts = q.contacts[:0]
 	q.left.Store(1)
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
 	var queued keySet
 	for i := range t.Len() {
-		if q.records.Key(t.KeyAt(i)); c.turns.queued(t.KeyAt(i)) {
+		q.records.Key(t.KeyAt(i))
+		if c.turns.queued(t.KeyAt(i)) {
 			queued |= 1 << i
 		}
 	}
@@ -79,7 +84,8 @@ func (q *quickRead) Decide(r *replica.Records) {
 			q.giveUp(1 << i)
 			continue
 		}
-		if q.hashes[i] = r.Hash(i); w.IsZero() {
+		q.hashes[i] = r.Hash(i)
+		if w.IsZero() {
 			q.nothing |= 1 << i
 		}
 		t.Load(i, w, false)
@@ -87,7 +93,8 @@ func (q *quickRead) Decide(r *replica.Records) {
 	if keySet(q.unusual.Load()) == allOf(t) {
 		return
 	}
-	if t.RunStep(); t.NeedsLog() {
+	t.RunStep()
+	if t.NeedsLog() {
 		q.giveUp(allOf(t))
 	}
 }

@@ -78,7 +78,8 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 	q.route, q.contacts, q.turns = r, q.contacts[:0], 0
 	q.keys = slices.Grow(q.keys[:0], t.Len())[:t.Len()]
 	for i := range q.keys {
-		if q.keys[i].key[0] = t.KeyAt(i); q.address(i) && (x.Parts == nil || c.turns.try(&q.keys[i].ticket, q.keys[i].key[:])) {
+		q.keys[i].key[0] = t.KeyAt(i)
+		if q.address(i) && (x.Parts == nil || c.turns.try(&q.keys[i].ticket, q.keys[i].key[:])) {
 			q.turns |= 1 << i
 		}
 	}
@@ -86,9 +87,13 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 		q.recycle()
 		return false
 	}
-	q.x, q.parts, q.written, q.number = x, x.Parts, x.Written, x.enter()
+	q.x = x
+	q.parts = x.Parts
+	q.written = x.Written
+	q.number = x.enter()
 	c.counts.Writes.Add(int64(q.turns.len()))
-	if c.begin(); x.Parts != nil {
+	c.begin()
+	if x.Parts != nil {
 		q.begin()
 	} else if !c.turns.take(&q.keys[0].ticket, q.keys[0].key[:], q.turn) {
 		q.written.leave()
@@ -114,7 +119,8 @@ func (q *quickWrite) begin() {
 	q.made, q.logged = 0, 0
 	q.records.Reset(q.c.store, replica.Write, q)
 	for i := range q.keys {
-		if q.records.Key(q.keys[i].key[0]); q.c.follows(q.keys[i].key[:]) {
+		q.records.Key(q.keys[i].key[0])
+		if q.c.follows(q.keys[i].key[:]) {
 			q.logged |= 1 << i
 		}
 	}
@@ -154,7 +160,8 @@ func (q *quickWrite) Decide(r *replica.Records) {
 	}
 	t.RunStep()
 	now, unsure := q.c.o.Wall(), 0
-	if q.unsure = q.c.unsure(); q.unsure {
+	q.unsure = q.c.unsure()
+	if q.unsure {
 		unsure = 1
 	}
 	for i := range plain.each {
@@ -172,7 +179,8 @@ func (q *quickWrite) Decide(r *replica.Records) {
 
 // Done implements replica.RecordStep.
 func (q *quickWrite) Done(r *replica.Records) {
-	if q.pass.Leave(); r.Err() != nil {
+	q.pass.Leave()
+	if r.Err() != nil {
 		q.made = 0
 	}
 	q.send()
@@ -182,10 +190,15 @@ func (q *quickWrite) Done(r *replica.Records) {
 // other keys on.
 func (q *quickWrite) send() {
 	m := &q.mu
-	m.left, m.open, m.copies, m.sent, m.answered = 1, q.made, 0, false, false
+	m.left = 1
+	m.open = q.made
+	m.copies = 0
+	m.sent = false
+	m.answered = false
 	m.held = slices.Grow(m.held[:0], len(q.contacts))[:len(q.contacts)]
 	for n := range q.contacts {
-		if q.contacts[n].keys &= q.made; q.contacts[n].keys != 0 {
+		q.contacts[n].keys &= q.made
+		if q.contacts[n].keys != 0 {
 			m.left++
 		}
 		if n == len(q.replies) {
@@ -203,7 +216,8 @@ func (q *quickWrite) send() {
 		return
 	}
 	m.Lock()
-	if m.sent = true; q.W == 1 {
+	m.sent = true
+	if q.W == 1 {
 		m.open = 0
 	}
 	met := q.met()
@@ -245,7 +259,8 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 	for i := range keys.each {
 		k := &q.keys[i]
 		k.count(&held[0], a.Unsure)
-		if held = held[1:]; k.clean-k.unsure >= q.W || k.clean == len(q.owners) {
+		held = held[1:]
+		if k.clean-k.unsure >= q.W || k.clean == len(q.owners) {
 			m.open &^= 1 << i
 		}
 	}
@@ -268,7 +283,8 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 func (k *quickKey) count(held *HeldAnswer, unsure bool) {
 	k.copies++
 	if k.isClean(held) && !held.Logged {
-		if k.clean++; unsure {
+		k.clean++
+		if unsure {
 			k.unsure++
 		}
 	}
@@ -295,7 +311,8 @@ func (q *quickWrite) met() bool {
 	if m.answered || !m.sent || m.open != 0 {
 		return false
 	}
-	if m.answered, m.copies = true, q.copies(); q.made != 0 {
+	m.answered, m.copies = true, q.copies()
+	if q.made != 0 {
 		q.number += uint64(q.made.last())
 		q.written.wrote(acknowledged{
 			number: q.number, pos: q.records.Pos(), others: m.copies, pending: len(q.owners) - 1 - m.copies, need: q.W,
@@ -322,7 +339,8 @@ func (q *quickWrite) partDone() {
 	for i := range m.open.each {
 		q.sendAgain(i)
 	}
-	if q.made &^= m.open; m.open != 0 && q.parts != nil {
+	q.made &^= m.open
+	if m.open != 0 && q.parts != nil {
 		m.open = 0
 		q.met()
 		q.answer()
@@ -336,7 +354,8 @@ func (q *quickWrite) partDone() {
 // free ends the operation. q may be in use again then.
 func (q *quickWrite) free() {
 	c := q.c
-	if q.records.Trim(); !q.spent {
+	q.records.Trim()
+	if !q.spent {
 		q.recycle()
 	}
 	c.end()
@@ -349,7 +368,10 @@ func (q *quickWrite) recycle() {
 	}
 	clear(q.mu.held)
 	c := q.c
-	q.x, q.parts, q.written, q.route = nil, nil, nil, route{}
+	q.x = nil
+	q.parts = nil
+	q.written = nil
+	q.route = route{}
 	c.quickWrites.Put(q)
 }
 
@@ -378,7 +400,8 @@ func (q *quickWrite) overwrite(x *Call) *overwrite {
 	q.c.begin()
 	w := newOverwrite(q.at(x.Txn.KeyAt(0).Slot), ownKeys(x.Txn), x.decide)
 	w.diverts = true
-	if w.copies.written, w.copies.number = x.Written, q.number; q.parts != nil {
+	w.copies.written, w.copies.number = x.Written, q.number
+	if q.parts != nil {
 		w.copies.number = x.enter()
 	}
 	return w

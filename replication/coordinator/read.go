@@ -30,7 +30,8 @@ func (r route) read(keys []engine.Key, now int64) (result, error) {
 		case err == nil:
 			return a.result, nil
 		case a.newer > r.ring:
-			if r, err = r.reroute(a.newer, true); err != nil {
+			r, err = r.reroute(a.newer, true)
+			if err != nil {
 				return a.result, err
 			}
 		case a.uninformed:
@@ -210,7 +211,10 @@ func (r *reading) keysOf(b *batch) []engine.Key {
 
 // fetch fetches records. If the logs are in use, it asks afterwards whether the keys have been moved there meanwhile.
 func (r *reading) fetch(b *batch, done func(*readReply)) {
-	peers, keys, ring, log := r.c.o.Peers, r.keysOf(b), r.ring, r.c.o.Log
+	peers := r.c.o.Peers
+	keys := r.keysOf(b)
+	ring := r.ring
+	log := r.c.o.Log
 	peers.Fetch(b.node, ring, keys, func(ws []record.Versioned, err error) {
 		reply := &readReply{batch: b, records: ws, length: len(ws), err: err}
 		if err != nil || log == nil || !log.On() {
@@ -247,7 +251,10 @@ func (r *reading) repair(b *batch, done func(*readReply)) {
 	}
 	r.c.merge(reply.sent, r.since, func(held []HeldAnswer, pos engine.Position, err error) {
 		pass.Leave()
-		reply.held, reply.length, reply.pos, reply.err = held, len(held), pos, err
+		reply.held = held
+		reply.length = len(held)
+		reply.pos = pos
+		reply.err = err
 		done(reply)
 	})
 }
@@ -320,7 +327,8 @@ func (r *reading) decided(k int) {
 	if v == quorum.NoQuorum {
 		have, need = holders, r.W
 	}
-	if f.err = (&Error{v.ReadError(have, need)}); r.tooMuch {
+	f.err = (&Error{v.ReadError(have, need)})
+	if r.tooMuch {
 		f.err = errFetched
 	}
 	if !f.damaged && !r.uninformed && r.newer <= r.ring {

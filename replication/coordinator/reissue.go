@@ -35,7 +35,8 @@ func (w *overwrite) reissue(sends []quorum.Effect) ([]quorum.Effect, error) {
 	w.since = w.c.o.Ages()
 	pos, err := w.c.local(w.tasks, replica.Write, keys, w.renewRecords)
 	pass.Leave()
-	if w.pos = max(w.pos, pos); err != nil {
+	w.pos = max(w.pos, pos)
+	if err != nil {
 		return nil, w.c.inDoubt(err) // other nodes have the previous version of the write
 	}
 	return sends, nil
@@ -87,7 +88,8 @@ func (w *overwrite) renewRecords(x *replica.Records) {
 	for j := range w.changes {
 		y, r := &w.changes[j], &w.records[j].Versioned
 		old, err := x.Versioned(j)
-		if w.logged = w.logged || x.Logged(j); err != nil {
+		w.logged = w.logged || x.Logged(j)
+		if err != nil {
 			old = &record.Versioned{}
 		}
 		// If W is more than a majority, the log may have taken the value without the replicas that have asked for this.

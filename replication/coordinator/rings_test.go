@@ -172,7 +172,8 @@ func TestXYXCannotBeReadWhileAChangeEnds(t *testing.T) {
 	s.after(49_000, func() { s.nodes[1].get("k", func(v string, err error) { read = append(read, v) }) })
 	s.after(200_000, func() { s.adopts(3, newRing, oldRing, 0, 2) })
 	s.run()
-	if read = append(read, s.mustGet(1, "k")); fmt.Sprint(read) != "[x y y]" || ended != 2 {
+	read = append(read, s.mustGet(1, "k"))
+	if fmt.Sprint(read) != "[x y y]" || ended != 2 {
 		t.Fatalf("%v was read, and %d of 2 writes have ended", read, ended)
 	}
 }
@@ -332,7 +333,10 @@ func TestAConditionalCommandAcrossADecisionAppliesOnce(t *testing.T) {
 			s.after(200_000, func() { s.adopts(2, newRing, oldRing, 0, 1, 2, 3) })
 			got := 0
 			if err := s.end(func(done func(error)) {
-				s.nodes[at].incr("n", func(n int, err error) { got = n; done(err) })
+				s.nodes[at].incr("n", func(n int, err error) {
+					got = n
+					done(err)
+				})
 			}); err != nil || got != 11 {
 				t.Fatalf("seed %d, at %d: %d, %v", seed, at, got, err)
 			}
@@ -361,7 +365,8 @@ func TestAConditionalCommandThatStartsOverUndoesNothing(t *testing.T) {
 		s.adopts(2, oldRing, newRing, 1, 2, 3)
 		ended := false
 		s.nodes[0].incr("n", func(n int, err error) {
-			if ended = true; err != nil || n != 12 {
+			ended = true
+			if err != nil || n != 12 {
 				t.Errorf("seed %d: %d, %v", seed, n, err)
 			}
 		})

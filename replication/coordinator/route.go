@@ -38,7 +38,8 @@ func (c *Coordinator) routeOf(slot uint16, q Quorum, plain bool) (route, error) 
 		return route{}, errNotOwner
 	}
 	r := route{c: c, tasks: c.o.Tasks, slot: slot, asked: Quorum{cmp.Or(q.R, c.o.R), cmp.Or(q.W, c.o.W)}, plain: plain}
-	if r.renew(); r.away && !r.standsIn() {
+	r.renew()
+	if r.away && !r.standsIn() {
 		return route{}, &Moved{slot}
 	}
 	return r, nil
@@ -47,8 +48,12 @@ func (c *Coordinator) routeOf(slot uint16, q Quorum, plain bool) (route, error) 
 // renew makes this the route by the newest members.
 func (r *route) renew() {
 	m := *r.c.members.Load()
-	r.members, r.self, r.ring, r.Quorum = m, m.Self(), m.Version(), r.asked
-	if r.findOwners(); r.covers {
+	r.members = m
+	r.self = m.Self()
+	r.ring = m.Version()
+	r.Quorum = r.asked
+	r.findOwners()
+	if r.covers {
 		*r = r.covering()
 	}
 }

@@ -48,7 +48,11 @@ func (c *Coordinator) startSeries(x *Call, all Series) {
 		s = &series{c: c}
 	}
 	n := all.Len()
-	s.x, s.pos, s.keys, s.left, s.last = x, 0, 0, 1+n, nil
+	s.x = x
+	s.pos = 0
+	s.keys = 0
+	s.left = 1 + n
+	s.last = nil
 	x.enter()
 	ended := 1
 	for i := range n {
@@ -62,7 +66,8 @@ func (c *Coordinator) startSeries(x *Call, all Series) {
 		if ok {
 			s.pos, s.keys = max(s.pos, t.Pos()), s.keys+t.Changes()
 		}
-		if all.Tried(i, ok); !ok {
+		all.Tried(i, ok)
+		if !ok {
 			c.Start(x.part(i))
 			ended++
 		}
@@ -103,7 +108,8 @@ func (s *series) done(n int, wrote *tried) {
 	}
 	s.left -= n
 	left := s.left
-	if s.mu.Unlock(); left > 0 {
+	s.mu.Unlock()
+	if left > 0 {
 		return
 	}
 	x, pos, keys := s.x, s.pos, s.keys

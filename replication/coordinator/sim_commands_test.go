@@ -69,7 +69,8 @@ func (x *simNode) get(key string, done func(string, error)) {
 func (x *simNode) del(key string, done func(removed bool, err error)) {
 	removed := false
 	x.start([]string{key}, replica.Write, Call{}, func(t *replica.Txn) {
-		if removed = t.Exists(0); removed {
+		removed = t.Exists(0)
+		if removed {
 			t.Delete(0)
 		}
 	}, func(err error) { done(removed, err) })
@@ -81,7 +82,8 @@ func (x *simNode) incr(key string, done func(int, error)) {
 	x.start([]string{key}, replica.Write, Call{}, func(t *replica.Txn) {
 		v, ok := t.Get(0)
 		old, err := strconv.Atoi(string(v))
-		if n = 0; ok && err != nil {
+		n = 0
+		if ok && err != nil {
 			return
 		}
 		n = old + 1

@@ -396,7 +396,8 @@ func (x *simNode) do(mode engine.Mode, keys []engine.Key, f func(*replica.Record
 	for _, k := range keys {
 		r.Key(k)
 	}
-	if x.store.DoRecords(&r); r.Err() != nil {
+	x.store.DoRecords(&r)
+	if r.Err() != nil {
 		x.sim.t.Fatal(r.Err())
 	}
 }

@@ -27,7 +27,8 @@ func TestACoordinatorStoppedBetweenTheQuorumReadAndTheWriteOfAnIncrUndoesNothing
 		hold := &holding{simNode: s.nodes[0], held: &held, on: &stopped}
 		s.nodes[0].c.o.Peers = hold
 		s.nodes[0].incr("n", func(n int, err error) {
-			if got, ended = n, true; err != nil {
+			got, ended = n, true
+			if err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
 		})

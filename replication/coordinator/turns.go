@@ -163,7 +163,8 @@ func (s *turns) give(t *ticket) {
 			continue
 		}
 		x.mu.keys[h] = queue{head: next, tail: x.mu.keys[h].tail}
-		if next.t.missing--; next.t.missing == 0 {
+		next.t.missing--
+		if next.t.missing == 0 {
 			x.mu.ready = append(x.mu.ready, next.t)
 		}
 	}

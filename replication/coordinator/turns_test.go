@@ -55,7 +55,8 @@ func TestTurns(t *testing.T) {
 			} else {
 				c := &call{behind: rapid.IntRange(0, 3).Draw(t, "behind") == 0}
 				c.keys = turnKeys(rapid.SliceOfN(rapid.Uint64Range(1, 4), 1, 3).Draw(t, "keys")...)
-				if open = append(open, c); c.behind {
+				open = append(open, c)
+				if c.behind {
 					s.behind(c.keys, func() {
 						c.runs++
 						open = slices.DeleteFunc(open, func(o *call) bool { return o == c })

@@ -57,7 +57,8 @@ func TestAPausedCoordinatorDoesNotReissueWhatWasRead(t *testing.T) {
 	s.after(300_000, x.wake)
 	s.after(400_000, func() { s.adopts(3, target, nil, 0) })
 	s.run()
-	if read = append(read, s.mustGet(3, "k")); fmt.Sprint(read) != "[x y y]" {
+	read = append(read, s.mustGet(3, "k"))
+	if fmt.Sprint(read) != "[x y y]" {
 		t.Errorf("%v was read", read)
 	}
 }
@@ -125,7 +126,8 @@ func TestAnOwnerThatHasCaughtUpMayHaveBeenRead(t *testing.T) {
 	read = append(read, s.mustGet(2, "k"))
 	s.after(300_000, x.wake)
 	s.run()
-	if read = append(read, s.mustGet(2, "k")); fmt.Sprint(read) != "[x y y]" {
+	read = append(read, s.mustGet(2, "k"))
+	if fmt.Sprint(read) != "[x y y]" {
 		t.Errorf("%v was read", read)
 	}
 }

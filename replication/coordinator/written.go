@@ -47,7 +47,8 @@ func (w *Written) Follow(from *Written, slot uint16) {
 	defer w.mu.Unlock()
 	w.mu.started++
 	a.number, a.slot = w.mu.started, slot
-	if w.add(a); a.pending > 0 {
+	w.add(a)
+	if a.pending > 0 {
 		from.mu.heirs = append(from.mu.heirs, heir{w, a.number})
 	}
 }
@@ -65,7 +66,8 @@ type acknowledged struct {
 }
 
 func (a *acknowledged) reply(ok bool) {
-	if a.pending--; ok {
+	a.pending--
+	if ok {
 		a.others++
 	}
 }
@@ -92,7 +94,8 @@ func (w *Written) Notify(n int, f func()) (cancel func()) {
 	var last acknowledged
 	w.change(func() {
 		w.mu.waits = append(w.mu.waits, x)
-		if last = w.mu.last; last.log != nil {
+		last = w.mu.last
+		if last.log != nil {
 			w.mu.last.log, w.mu.last.pending = nil, 1
 		}
 	})
@@ -271,7 +274,8 @@ func (c *copies) ended(attempt int, ok bool) bool {
 	if attempt != c.attempt {
 		return false
 	}
-	if c.pending--; ok {
+	c.pending--
+	if ok {
 		c.others++
 	}
 	if c.answered {
@@ -283,7 +287,8 @@ func (c *copies) ended(attempt int, ok bool) bool {
 // answer reports the end of the write to Written. ok says that the write has succeeded; it needs `need` copies, and pos
 // is its position in this node's log.
 func (c *copies) answer(ok bool, need int, pos engine.Position) {
-	if c.answered = ok; ok {
+	c.answered = ok
+	if ok {
 		c.written.wrote(acknowledged{number: c.number, pos: pos, others: c.others, pending: c.pending, need: need})
 	}
 	c.written.leave()

@@ -92,7 +92,8 @@ func (c *copying) note(space uint8, name []byte, size int) {
 func (c *copying) take() (keys []engine.Key) {
 	for size := 0; len(c.order) > 0 && len(keys) < c.partEntries(); {
 		id := c.order[0]
-		if size += c.dirty[id]; size > partBytes && len(keys) > 0 {
+		size += c.dirty[id]
+		if size > partBytes && len(keys) > 0 {
 			break
 		}
 		name := []byte(id.name)
@@ -221,7 +222,10 @@ func (c *copying) resume(r slotlog.Request) {
 	l.s.mu.Lock()
 	r.Before, r.Version, r.Time = l.s.state.Version, l.s.state.Version, l.s.l.o.Store.Clock().Last()
 	seq := l.seq
-	f.copy, f.streams, f.since, f.retry = nil, true, seq, l.s.l.ticks.Load()+1
+	f.copy = nil
+	f.streams = true
+	f.since = seq
+	f.retry = l.s.l.ticks.Load() + 1
 	l.s.mu.Unlock()
 	f.out.send(&r, waiter{to: f, tag: seq})
 }
@@ -280,7 +284,8 @@ type listed struct {
 func sumOf(items []replica.Item) uint64 {
 	sum := uint64(1)
 	for i := range items {
-		if sum += items[i].Sum; items[i].Sum == 0 {
+		sum += items[i].Sum
+		if items[i].Sum == 0 {
 			return 0
 		}
 	}
@@ -304,7 +309,8 @@ func (c *copying) compare() (err error) {
 			ranges = append(ranges, listed{replica.Range{Space: space, From: from, Last: page.Last}, page.Items})
 			from, more = page.Last+1, page.Last != math.MaxUint64
 			for len(ranges) == rangesAtOnce {
-				if ranges, err = c.compareRanges(ranges); err != nil {
+				ranges, err = c.compareRanges(ranges)
+				if err != nil {
 					return err
 				}
 			}
@@ -348,7 +354,8 @@ func (c *copying) compareRanges(ranges []listed) (left []listed, err error) {
 		n, _ := slices.BinarySearchFunc(x.items, last, func(x replica.Item, last uint64) int {
 			return cmp.Or(cmp.Compare(x.Key.Hash, last), -1)
 		})
-		if c.differ(x.Space, x.items[:n], names, theirs); last < x.Last {
+		c.differ(x.Space, x.items[:n], names, theirs)
+		if last < x.Last {
 			left = append(left, listed{replica.Range{Space: x.Space, From: last + 1, Last: x.Last}, x.items[n:]})
 		}
 	}

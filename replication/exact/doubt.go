@@ -76,7 +76,10 @@ func (s *slot) resolve(t task.Tasks, term slotlog.Term, w *window, jobs []*Job, 
 	}
 	s.mu.Lock()
 	for _, j := range slices.Backward(jobs[done:]) {
-		j.Here, j.Wrote, j.moves, j.since = false, false, 0, s.l.ticks.Load()
+		j.Here = false
+		j.Wrote = false
+		j.moves = 0
+		j.since = s.l.ticks.Load()
 		if j.Batch != nil {
 			refused.prepend(j)
 		} else {
@@ -131,10 +134,13 @@ func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) 
 		})
 		if r.refused(0) {
 			s.change(func() { s.redirected(to, r.via) })
-		} else if err = r.give(0, j); err == nil && j.number > 0 {
-			return j.number - 1, nil
-		} else if err == nil || err == ErrNoMajority {
-			break
+		} else {
+			err = r.give(0, j)
+			if err == nil && j.number > 0 {
+				return j.number - 1, nil
+			} else if err == nil || err == ErrNoMajority {
+				break
+			}
 		}
 		_ = task.Pause(l.ctx, t, l.tick()/20)
 	}

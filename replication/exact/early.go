@@ -52,12 +52,14 @@ func (l *leadership) foresee(j *Job, journal *replica.Journal) {
 	if journal.Wrote {
 		r.number = journal.Version.N
 	}
-	if b.foreseen++; b.foreseen == 1 {
+	b.foreseen++
+	if b.foreseen == 1 {
 		b.term = l.term
 		b.early = append(binary.AppendUvarint(append(make([]byte, 0, 256), kindRun, version, early), uint64(l.term)), 0)
 	}
 	// A read counts only with a later write.
-	if b.early = r.append(b.early); b.foreseen == len(b.results) && journal.Wrote && len(b.early) <= outcomePart {
+	b.early = r.append(b.early)
+	if b.foreseen == len(b.results) && journal.Wrote && len(b.early) <= outcomePart {
 		b.l.commit(j.pos, b.answerEarly)
 	}
 }

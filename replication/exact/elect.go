@@ -150,13 +150,18 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	// The promise counts only when it is durable.
 	err = awaitErr(t, func(done func(error)) { s.l.commit(pos, done) })
 	s.mu.Lock()
-	s.state.Promised, s.state.Incomplete, s.asked, s.copy, s.whole = term, false, term, 0, false
+	s.state.Promised = term
+	s.state.Incomplete = false
+	s.asked = term
+	s.copy = 0
+	s.whole = false
 	if err != nil {
 		s.state.Version, s.busy = journal.Version, false
 		s.drive()
 		return err
 	}
-	if s.lead = l; l.whole {
+	s.lead = l
+	if l.whole {
 		s.l.lost.Remove(s.n)
 	}
 	if life := s.l.life.Load(); !s.l.lost.Has(s.n) {
@@ -166,7 +171,8 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	s.mu.Unlock()
 	s.l.counts.elections.Add(1)
 	l.publish(nil, &journal)
-	if err = l.reclaim(t); err != nil {
+	err = l.reclaim(t)
+	if err != nil {
 		s.change(func() { l.ended = true })
 	}
 	if err == errDeposed {

@@ -82,7 +82,8 @@ func (d *delivery) start(items []item) {
 	prefetch.ForWriting(slots[:len(items)])
 	for i := range items {
 		x := &items[i]
-		if x.s.mu.Lock(); x.s.free() {
+		x.s.mu.Lock()
+		if x.s.free() {
 			x.s.busy = true
 			if x.judge() {
 				d.group = append(d.group, &x.sent)
@@ -127,7 +128,8 @@ func (d *delivery) reply(err error) {
 		}
 		d.answer(d.out, nil)
 	}
-	if clear(d.items); cap(d.out) <= parcelBytes {
+	clear(d.items)
+	if cap(d.out) <= parcelBytes {
 		d.l, d.answer = nil, nil
 		deliveries.Put(d)
 	}
@@ -135,7 +137,8 @@ func (d *delivery) reply(err error) {
 
 // begin implements turn.
 func (x *item) begin() {
-	if x.s.mu.Lock(); x.judge() {
+	x.s.mu.Lock()
+	if x.judge() {
 		x.s.l.logged.Apply(&x.sent)
 	}
 }
@@ -174,7 +177,11 @@ func (x *item) judge() (stores bool) {
 		})
 	default:
 		w := &x.sent
-		w.Slot, w.Changes, w.From, w.To, w.Done = s.n, r.Body, from, to, x
+		w.Slot = s.n
+		w.Changes = r.Body
+		w.From = from
+		w.To = to
+		w.Done = x
 		if r.Kind != slotlog.Replace {
 			return true
 		}
@@ -213,7 +220,8 @@ func (x *item) Applied(a replica.Applied) {
 		x.answer.Status = slotlog.Failed
 	}
 	x.pos = a.Pos
-	if x.answer.Covered = a.Covered && x.request.Kind == slotlog.Append; x.answer.Covered {
+	x.answer.Covered = a.Covered && x.request.Kind == slotlog.Append
+	if x.answer.Covered {
 		x.answer.Current = x.s.l.o.Store.Status().Current()
 	}
 	x.end()
@@ -245,7 +253,8 @@ func (s *slot) accept(r *slotlog.Request) {
 		s.l.lost.Remove(s.n)
 	}
 	to.Incomplete = to.Incomplete && !s.l.o.Faults.HalfCounts
-	if s.state, s.state.Lost = to, false; r.Term != from.Promised {
+	s.state, s.state.Lost = to, false
+	if r.Term != from.Promised {
 		s.copy = 0
 	}
 	switch r.Kind {

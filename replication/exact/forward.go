@@ -160,7 +160,8 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 		s.drive()
 		return
 	}
-	if s.redirected(to, r.via); s.failures == 0 { // the first failure needs no pause
+	s.redirected(to, r.via)
+	if s.failures == 0 { // the first failure needs no pause
 		s.failures++
 		s.drive()
 		return
@@ -218,7 +219,8 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		if kind := r.Below(early + 1); kind == early {
 			term = slotlog.Term(r.Number())
 		} else if last := kind == 1; r.Err() == nil && (!last || parts != nil) {
-			if parts = append(parts, b[3:]...); !last && !l.closed() {
+			parts = append(parts, b[3:]...)
+			if !last && !l.closed() {
 				call(binary.AppendUvarint([]byte{kindAwait, version}, id))
 				return
 			}
@@ -232,7 +234,8 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		x.lost = err != nil || r.End() != nil
 		done(x)
 	}
-	if call(b); cap(b) <= parcelBytes {
+	call(b)
+	if cap(b) <= parcelBytes {
 		*buffer = b
 		changeBuffers.Put(buffer)
 	}
@@ -280,7 +283,8 @@ func (j *Job) readValues(words [][]byte) error {
 		if err := r.End(); err != nil {
 			return err
 		}
-		if v.Type, v.Dot = kind, (record.Dot{Actor: slotlog.Shown, HLC: hlc}); hlc != 0 {
+		v.Type, v.Dot = kind, (record.Dot{Actor: slotlog.Shown, HLC: hlc})
+		if hlc != 0 {
 			j.values[i] = v
 		}
 	}

@@ -116,7 +116,10 @@ func (l *Log) Do(j *Job) {
 // take makes a command's job one of a slot.
 func (j *Job) take(s *slot) {
 	t := j.Txn
-	j.s, j.binding, j.writes, j.own = s, t.Binding(j.Step), t.Writes(), t.Len()
+	j.s = s
+	j.binding = t.Binding(j.Step)
+	j.writes = t.Writes()
+	j.own = t.Len()
 }
 
 // start queues a job.
@@ -125,7 +128,8 @@ func (l *Log) start(n uint16, j *Job) {
 	j.s, j.since = s, l.ticks.Load()
 	full := s.opened() > maxOpen && j.op != opOutcome
 	s.mu.Lock()
-	if s.writing.add(j, 1); full {
+	s.writing.add(j, 1)
+	if full {
 		s.mu.Unlock()
 		j.end(errBusy)
 		return
@@ -137,7 +141,8 @@ func (l *Log) start(n uint16, j *Job) {
 // end ends a job. It may be in use again afterwards.
 func (j *Job) end(err error) {
 	l := j.s.l
-	if j.Here = j.Here && err == nil; !j.Here && j.Txn != nil {
+	j.Here = j.Here && err == nil
+	if !j.Here && j.Txn != nil {
 		l.logged.Unbind(j.Txn, j.binding)
 	}
 	if j.op == opCommand && err == ErrInDoubt {
@@ -277,7 +282,8 @@ func (w *writing) add(j *Job, n int32) {
 			w.others = spareCounts.Get().(map[uint64]int32)
 			w.others[hash] = n
 		default:
-			if w.others[hash] += n; w.others[hash] == 0 {
+			w.others[hash] += n
+			if w.others[hash] == 0 {
 				delete(w.others, hash)
 			}
 		}
@@ -292,7 +298,8 @@ func (w *writing) add(j *Job, n int32) {
 type queue struct{ head, tail *Job }
 
 func (q *queue) push(j *Job) {
-	if j.next = nil; q.tail == nil {
+	j.next = nil
+	if q.tail == nil {
 		q.head = j
 	} else {
 		q.tail.next = j
@@ -302,7 +309,8 @@ func (q *queue) push(j *Job) {
 
 func (q *queue) pop() *Job {
 	j := q.head
-	if q.head = j.next; q.head == nil {
+	q.head = j.next
+	if q.head == nil {
 		q.tail = nil
 	}
 	j.next = nil
@@ -311,7 +319,8 @@ func (q *queue) pop() *Job {
 
 // prepend puts a job before the others.
 func (q *queue) prepend(j *Job) {
-	if j.next, q.head = q.head, j; q.tail == nil {
+	j.next, q.head = q.head, j
+	if q.tail == nil {
 		q.tail = j
 	}
 }

@@ -83,7 +83,8 @@ func (l *leadership) enough(meets func(*follower) bool) bool {
 		votes := 1
 		for i := range l.followers {
 			if f := &l.followers[i]; f.vote == slotlog.Full && meets(f) {
-				if votes++; 2*votes > len(l.owners.First) {
+				votes++
+				if 2*votes > len(l.owners.First) {
 					return true
 				}
 			}
@@ -126,14 +127,16 @@ type jobStep Job
 // begin runs the job. The leadership cannot be replaced during the turn.
 func (x *jobStep) begin() {
 	j, logged := (*Job)(x), x.s.l.logged
-	switch j.openJournal(); {
+	j.openJournal()
+	switch {
 	case j.Txn != nil:
 		j.s.l.now() // the job may have waited, and runs by the time that Bind finds
 		logged.Bind(j.Txn, j.binding, &j.journal)
 		logged.Run(j.Txn, x)
 	case j.op == opRemove:
 		logged.Remove(j.keys, &j.journal, func(pos engine.Position, err error) {
-			if j.number = 0; j.journal.Wrote {
+			j.number = 0
+			if j.journal.Wrote {
 				j.number = 1
 			}
 			j.ran(pos, err)
@@ -222,9 +225,11 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	s.mu.Lock()
 	l.seq++
 	seq := l.seq
-	if r.Before = s.state.Version; journal.Wrote {
+	r.Before = s.state.Version
+	if journal.Wrote {
 		r.Kind, r.Version, r.Body = slotlog.Append, journal.Version, journal.Changes
-		if s.state.Version = r.Version; len(s.recent) > 0 {
+		s.state.Version = r.Version
+		if len(s.recent) > 0 {
 			r.Level = l.level(r.Version.N)
 		}
 		s.remember(&r)
@@ -292,7 +297,8 @@ func (l *leadership) wait(j *Job, r *slotlog.Request) {
 		if slotlog.Term(j.arg) == l.term { // all writes so far count when this job does
 			n, known = r.Before.N, true
 		}
-		if j.number = 0; known {
+		j.number = 0
+		if known {
 			j.number = n + 1
 		}
 	case opWait:

@@ -28,7 +28,10 @@ func (alone) Up(ring.ID) bool { return false }
 type kept []byte
 
 func (k *kept) Load() ([]byte, error) { return *k, nil }
-func (k *kept) Save(b []byte) error   { *k = b; return nil }
+func (k *kept) Save(b []byte) error {
+	*k = b
+	return nil
+}
 
 // startAlone starts the log of the only member of a cluster.
 func startAlone(t *testing.T, keeper Keeper) *Log {

@@ -227,7 +227,8 @@ func (l *leadership) settle(t task.Tasks, keys []engine.Key, claims []slotlog.Cl
 		return err
 	}
 	pos, err := await(t, func(done func(engine.Position, error)) { l.s.l.logged.Settle(keys, claims, replaced, journal, done) })
-	if l.s.pos = max(l.s.pos, pos); err != nil {
+	l.s.pos = max(l.s.pos, pos)
+	if err != nil {
 		l.s.endTurn()
 		return err
 	}

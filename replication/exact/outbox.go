@@ -127,7 +127,8 @@ func (l *Log) askAlone(to ring.ID, r *slotlog.Request, done func(slotlog.Answer,
 	l.o.Transport.Start(to, 0, r.Append([]byte{kindRequests, version}), func(b []byte, err error) {
 		var a slotlog.Answer
 		reader, err := open(kindRequests, b, err)
-		if reader.Answer(&a); err == nil {
+		reader.Answer(&a)
+		if err == nil {
 			err = reader.End()
 		}
 		done(a, err)
@@ -143,7 +144,8 @@ func (o *outbox) send(r *slotlog.Request, w waiter) {
 	}
 	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, w)
 	prefetch.ForWriting([]prefetch.Lines{prefetch.After(p.requests), prefetch.After(p.waiters)})
-	if o.open = p; len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
+	o.open = p
+	if len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
 		o.open = nil
 	}
 	o.mu.Unlock()
@@ -188,7 +190,8 @@ func (p *parcel) end(b []byte, err error) {
 			prefetchWaiters(p.waiters[i:min(i+prefetch.Items, len(p.waiters))])
 		}
 		w := &p.waiters[i]
-		if r.Answer(&p.answer); err == nil {
+		r.Answer(&p.answer)
+		if err == nil {
 			err = r.Err()
 		}
 		w.to.answered(w.tag, &p.answer, err)

@@ -50,7 +50,8 @@ func (s *slot) remember(r *slotlog.Request) {
 	}
 	c := &s.recent[len(s.recent)-1]
 	c.tick, c.number = s.l.ticks.Load(), r.Version.N
-	if c.requests = r.Append(c.requests); cap(c.requests) == before {
+	c.requests = r.Append(c.requests)
+	if cap(c.requests) == before {
 		return
 	}
 	for kept := s.l.kept.Add(int64(cap(c.requests) - before)); kept > recentBytes && len(s.recent) > 0; {
@@ -67,10 +68,12 @@ func (s *slot) forget(now int64) {
 
 func (s *slot) forgetOne() (kept int64) {
 	c := &s.recent[0]
-	if kept = s.l.kept.Add(-int64(cap(c.requests))); cap(c.requests) == chunkBytes && !c.lent {
+	kept = s.l.kept.Add(-int64(cap(c.requests)))
+	if cap(c.requests) == chunkBytes && !c.lent {
 		spareChunks.Put((*[chunkBytes]byte)(c.requests[:chunkBytes]))
 	}
-	if s.recent[0], s.recent = (chunk{}), s.recent[1:]; len(s.recent) == 0 {
+	s.recent[0], s.recent = (chunk{}), s.recent[1:]
+	if len(s.recent) == 0 {
 		s.recent = nil
 		s.keeps.Store(false)
 	}
@@ -90,7 +93,8 @@ func between(chunks []chunk, from, to slotlog.Version) (writes []slotlog.Request
 	for _, c := range chunks {
 		for r := slotlog.NewReader(c.requests); r.More(); {
 			var w slotlog.Request
-			if r.Request(&w); w.Before == from {
+			r.Request(&w)
+			if w.Before == from {
 				writes, from = append(writes, w), w.Version
 			}
 		}

@@ -40,7 +40,8 @@ func TestRecentWrites(t *testing.T) {
 	write(100, 2000)
 	check(lent, 0, 100)
 	check(s.lendRecent(), 1900, 2000)
-	if s.forget(-1); s.l.kept.Load() != 0 {
+	s.forget(-1)
+	if s.l.kept.Load() != 0 {
 		t.Errorf("%d bytes are left", s.l.kept.Load())
 	}
 }

@@ -50,7 +50,8 @@ var errNoBatch = errors.New("exact: there is no such batch")
 
 // refuse makes the jobs of the batch go elsewhere that have not run yet.
 func (b *Batch) refuse(via ring.ID) {
-	if b.refused.Store(true); !via.IsZero() {
+	b.refused.Store(true)
+	if !via.IsZero() {
 		b.via.Store(&via)
 	}
 }
@@ -205,12 +206,14 @@ func (b *Batch) sendPart() {
 	answer, part := b.answer, b.out[:min(len(b.out), outcomePart)]
 	var last byte
 	if answer != nil {
-		if b.answer, b.out, b.since = nil, b.out[len(part):], b.l.ticks.Load(); len(b.out) == 0 {
+		b.answer, b.out, b.since = nil, b.out[len(part):], b.l.ticks.Load()
+		if len(b.out) == 0 {
 			last = 1
 			delete(b.l.batches, b.id)
 		}
 	}
-	if b.l.mu.Unlock(); answer != nil {
+	b.l.mu.Unlock()
+	if answer != nil {
 		answer(append([]byte{kindRun, version, last}, part...), nil)
 	}
 }

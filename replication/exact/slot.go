@@ -188,7 +188,8 @@ func (s *slot) next() turn {
 	if s.own.head != nil && s.own.head.op == opCommand && s.usual(v, epoch) {
 		return s.runFirst(&s.own)
 	}
-	if s.ownFirst = !s.ownFirst; s.ownFirst {
+	s.ownFirst = !s.ownFirst
+	if s.ownFirst {
 		if x := s.nextOwn(v); x != nil {
 			return x
 		}
@@ -332,7 +333,8 @@ func (s *slot) giveTurn() {
 func (s *slot) prepared(err error) {
 	s.mu.Lock()
 	var x turn
-	switch s.preparing = false; {
+	s.preparing = false
+	switch {
 	case err == errRetry:
 		x = s.pause(&s.preparing)
 	case err != nil:
@@ -391,7 +393,8 @@ func (s *slot) watch() {
 	own, sent = s.own.take(late), s.sent.take(late)
 	if l := s.lead; l != nil {
 		pending, l.window.due = l.giveUp(late), len(l.window.confirmed) > 0
-		if l.ended = l.ended || closed || l.pending.head != nil && !l.reaches(); !l.ended {
+		l.ended = l.ended || closed || l.pending.head != nil && !l.reaches()
+		if !l.ended {
 			then = l.catchUp(!l.streams())
 		}
 	}
@@ -413,7 +416,12 @@ func (s *slot) restart(state slotlog.State) {
 	if s.lead != nil {
 		s.lead.ended = true
 	}
-	s.state, s.asked, s.highest, s.copy, s.via, s.behind = state, 0, 0, 0, ring.ID{}, false
+	s.state = state
+	s.asked = 0
+	s.highest = 0
+	s.copy = 0
+	s.via = ring.ID{}
+	s.behind = false
 	s.forget(-1)
 	s.discardLater()
 }

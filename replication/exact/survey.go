@@ -111,7 +111,10 @@ func (l *Log) serveSurvey(from ring.ID, message []byte, answer func([]byte, erro
 
 // answerSurvey answers a message of kindSurvey.
 func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
-	theirs, decision, digest, life := level(r.Below(int(levels))), r.Number(), r.Fixed(), r.Fixed()
+	theirs := level(r.Below(int(levels)))
+	decision := r.Number()
+	digest := r.Fixed()
+	life := r.Fixed()
 	if err := r.End(); err != nil {
 		return nil, err
 	}
@@ -386,7 +389,8 @@ func (x *surveyor) level(needs []need) {
 func (x *surveyor) dropAll(v *View, slots []uint16) {
 	l, t := x.l, x.l.o.Tasks
 	for _, n := range slots {
-		if l.lost.Remove(n); !l.logged.Used(n) || l.closed() {
+		l.lost.Remove(n)
+		if !l.logged.Used(n) || l.closed() {
 			continue
 		}
 		s := l.slot(n)
@@ -398,7 +402,8 @@ func (x *surveyor) dropAll(v *View, slots []uint16) {
 		if !newer {
 			err = s.drop(t, false)
 		}
-		if s.endTurn(); err != nil {
+		s.endTurn()
+		if err != nil {
 			l.o.Log.Warn("cannot drop the log of a slot that this node does not own; will retry", "slot", n, "err", err)
 			return
 		}

@@ -83,7 +83,8 @@ func (s *slot) pages(t task.Tasks, space uint8, f func([]replica.Item) error) er
 		if err != nil || page.Last == r.Last {
 			return err
 		}
-		if r.From = page.Last + 1; s.l.closed() {
+		r.From = page.Last + 1
+		if s.l.closed() {
 			return errDeposed
 		}
 	}

@@ -74,11 +74,13 @@ func (l *Log) load() (lost bool) {
 		b, err := l.o.Keeper.Load()
 		if err == nil && b != nil {
 			var kept saved
-			if kept, err = decodeSaved(b); err == nil {
+			kept, err = decodeSaved(b)
+			if err == nil {
 				s, member = kept, true
 			}
 		}
-		if lost = err != nil; lost {
+		lost = err != nil
+		if lost {
 			l.o.Log.Error("cannot read the state of the logs", "err", err)
 		}
 	}
@@ -147,7 +149,8 @@ func (l *Log) heard(id ring.ID, level level) {
 	if level == before {
 		return
 	}
-	if l.agree(); l.Excludes(id) {
+	l.agree()
+	if l.Excludes(id) {
 		l.o.Log.Error("a member runs a version that cannot serve this cluster's data, and gets none: upgrade it", "id", id.String())
 	}
 }
@@ -198,14 +201,16 @@ func (l *Log) prepare() {
 		}
 		s.member, s.decision = memberOf(v), 0
 	}
-	if s.decision = max(s.decision, v.Decision); l.wanted.Load() {
+	s.decision = max(s.decision, v.Decision)
+	if l.wanted.Load() {
 		s.level, s.used = on, true
 	}
 	if s != *was {
 		if l.o.Keeper != nil && l.o.Keeper.Save(s.encode()) != nil {
 			return // the next tick tries again; the directory's failure is logged elsewhere
 		}
-		if l.saved.Store(&s); s.level == on && was.level != on {
+		l.saved.Store(&s)
+		if s.level == on && was.level != on {
 			l.o.Log.Info("the logs of the slots are in use: version 0.1.0 can no longer be a member")
 			l.o.Store.Status().SetUnsure(l.Lost())
 		}

@@ -122,7 +122,8 @@ func (w *window) answer(f *follower, seq uint64, a *slotlog.Answer) {
 		return
 	}
 	x := &w.writes[i]
-	if x.denied = x.denied || !a.Covered; a.Covered && a.Current {
+	x.denied = x.denied || !a.Covered
+	if a.Covered && a.Current {
 		x.covered |= f.bit
 	}
 }
@@ -147,7 +148,8 @@ func (l *leadership) review() (then turn) {
 		x := &w.writes[n]
 		if x.notice != nil {
 			counts, known := l.judge(x)
-			if w.failed = known && !counts; !counts {
+			w.failed = known && !counts
+			if !counts {
 				break
 			}
 			if x.pos > w.durable { // this node could still forget that the keys are logged
@@ -158,7 +160,8 @@ func (l *leadership) review() (then turn) {
 		}
 		w.bytes -= len(x.undo)
 	}
-	if w.writes = slices.Delete(w.writes, 0, n); !w.open() && w.waiting != nil {
+	w.writes = slices.Delete(w.writes, 0, n)
+	if !w.open() && w.waiting != nil {
 		l.s.ownFirst, w.waiting = w.waiting != &l.s.own, nil // that queue is next
 	}
 	return then
@@ -190,7 +193,8 @@ func (w *window) needsTurn() bool { return w.failed || w.due || len(w.confirmed)
 // tend takes the turn, and returns what undoes the window or removes notices. The caller must hold mu.
 func (l *leadership) tend() turn {
 	s, w := l.s, &l.window
-	if s.busy = true; !w.failed {
+	s.busy = true
+	if !w.failed {
 		writes := w.confirmed
 		if w.due && !w.open() {
 			w.writes = nil // the slot may stay idle
@@ -212,7 +216,8 @@ func (l *leadership) undo(t task.Tasks, changes []byte) {
 	s, journal := l.s, l.journal(anySize)
 	own, err := l.store(t, &journal, changes)
 	s.mu.Lock()
-	if l.ended = true; err == nil {
+	l.ended = true
+	if err == nil {
 		l.window.undone = journal.Version.N
 	}
 	s.mu.Unlock()
@@ -227,7 +232,8 @@ func (l *leadership) confirm(writes []uint64) {
 
 // wrote sends a write that no job waits for, and ends the turn. If it has failed, it is left to the next term.
 func (l *leadership) wrote(journal *replica.Journal, pos engine.Position, err error) {
-	if l.s.pos = max(l.s.pos, pos); err == nil {
+	l.s.pos = max(l.s.pos, pos)
+	if err == nil {
 		l.publish(nil, journal)
 		return
 	}
@@ -251,7 +257,8 @@ func (l *leadership) reclaim(t task.Tasks) error {
 				return err
 			}
 			pos, err := await(t, func(done func(engine.Position, error)) { s.l.logged.Reclaim(s.n, write, journal, done) })
-			if l.wrote(journal, pos, err); err != nil {
+			l.wrote(journal, pos, err)
+			if err != nil {
 				return err
 			}
 		}

@@ -160,8 +160,10 @@ func (fr *frameReader) header() error {
 	fr.sum = crc32.Update(0, castagnoli, h[:crcAt])
 	fr.r.Discard(headerSize)
 	fr.begun, fr.size = true, int(size)
-	if fr.lent = nil; fr.lends && fr.size > 0 {
-		if fr.lent = takeBuffer(fr.size); fr.lent != nil {
+	fr.lent = nil
+	if fr.lends && fr.size > 0 {
+		fr.lent = takeBuffer(fr.size)
+		if fr.lent != nil {
 			fr.payload = *fr.lent
 			return nil
 		}

@@ -133,7 +133,8 @@ type halting struct {
 }
 
 func (h *halting) Read(p []byte) (int, error) {
-	if h.turn++; h.turn%2 == 0 {
+	h.turn++
+	if h.turn%2 == 0 {
 		return 0, syscall.EAGAIN
 	}
 	if len(h.b) == 0 {

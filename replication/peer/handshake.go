@@ -147,7 +147,8 @@ func call(rw io.ReadWriter, self Identity, expects ID) error {
 func answer(rw io.ReadWriter, self Identity, admit func(ID) error) (ID, error) {
 	theirs, raw, err := readHello(rw)
 	if err == nil {
-		if err = compare(self, theirs); err == nil && theirs.expects != self.Node {
+		err = compare(self, theirs)
+		if err == nil && theirs.expects != self.Node {
 			err = ErrIdentity
 		}
 	}

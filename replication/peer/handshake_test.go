@@ -35,17 +35,20 @@ func TestHandshake(t *testing.T) {
 		admit     func(ID) error
 		call, ans error // nil: fine
 	}{
-		"fine":              {},
-		"no secret":         {change: func(c, s *Identity) { c.Secret, s.Secret = "", "" }},
-		"other cluster":     {change: func(c, _ *Identity) { c.Cluster = testID("else") }, call: ErrCluster, ans: ErrCluster},
-		"other name":        {change: func(c, _ *Identity) { c.Name = "else" }, call: ErrName, ans: ErrName},
-		"other settings":    {change: func(c, _ *Identity) { c.Settings[3] = 1 }, call: ErrSettings, ans: ErrSettings},
-		"other secret":      {change: func(c, _ *Identity) { c.Secret = "else" }, call: ErrSecret, ans: io.EOF},
-		"no secret here":    {change: func(c, _ *Identity) { c.Secret = "" }, call: ErrSecret, ans: io.EOF},
-		"no secret there":   {change: func(_, s *Identity) { s.Secret = "" }, call: ErrSecret, ans: io.EOF},
-		"another node":      {expects: "third", call: ErrIdentity, ans: ErrIdentity},
-		"not a member":      {admit: func(ID) error { return left }, call: ErrRefused, ans: left},
-		"a name of 255":     {change: func(c, s *Identity) { c.Name = string(bytes.Repeat([]byte("n"), 255)); s.Name = c.Name }},
+		"fine":            {},
+		"no secret":       {change: func(c, s *Identity) { c.Secret, s.Secret = "", "" }},
+		"other cluster":   {change: func(c, _ *Identity) { c.Cluster = testID("else") }, call: ErrCluster, ans: ErrCluster},
+		"other name":      {change: func(c, _ *Identity) { c.Name = "else" }, call: ErrName, ans: ErrName},
+		"other settings":  {change: func(c, _ *Identity) { c.Settings[3] = 1 }, call: ErrSettings, ans: ErrSettings},
+		"other secret":    {change: func(c, _ *Identity) { c.Secret = "else" }, call: ErrSecret, ans: io.EOF},
+		"no secret here":  {change: func(c, _ *Identity) { c.Secret = "" }, call: ErrSecret, ans: io.EOF},
+		"no secret there": {change: func(_, s *Identity) { s.Secret = "" }, call: ErrSecret, ans: io.EOF},
+		"another node":    {expects: "third", call: ErrIdentity, ans: ErrIdentity},
+		"not a member":    {admit: func(ID) error { return left }, call: ErrRefused, ans: left},
+		"a name of 255": {change: func(c, s *Identity) {
+			c.Name = string(bytes.Repeat([]byte("n"), 255))
+			s.Name = c.Name
+		}},
 		"a name of nothing": {change: func(c, s *Identity) { c.Name, s.Name = "", "" }},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,8 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	if code == 0 {
 		var err error
-		if loops, err = resp.New(nobodys{}, resp.Options{Loops: 2}); err != nil {
+		loops, err = resp.New(nobodys{}, resp.Options{Loops: 2})
+		if err != nil {
 			panic(err)
 		}
 		code = m.Run()

@@ -75,7 +75,8 @@ func (c *ownConn) Begin() {
 		var writer sync.WaitGroup
 		var failed error
 		writer.Go(func() {
-			if failed = c.flush(stop); failed != nil {
+			failed = c.flush(stop)
+			if failed != nil {
 				c.Close()
 			}
 		})

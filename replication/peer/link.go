@@ -88,7 +88,8 @@ func (l *link) gather(request func([]byte) (time.Duration, []byte), done func([]
 	}
 	l.out.soon(func() {
 		since, b := request(l.room[:0])
-		if l.room = b; cap(b) > largestBuffer {
+		l.room = b
+		if cap(b) > largestBuffer {
 			l.room = nil
 		}
 		p := wrap(frame{kindCall, id, since, b})

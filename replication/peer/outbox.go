@@ -71,7 +71,8 @@ func wrap(f frame) parcel {
 	if p.size() <= chunkSize {
 		return p
 	}
-	if p.lent = takeBuffer(p.size()); p.lent != nil {
+	p.lent = takeBuffer(p.size())
+	if p.lent != nil {
 		p.chunk = appendFrame((*p.lent)[:0], f)
 	} else {
 		p.chunk = appendFrame(make([]byte, 0, p.size()), f)
@@ -133,7 +134,8 @@ func (o *outbox) wake() {
 func (o *outbox) attach(c Carried) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.carried = c; c != nil && o.writing {
+	o.carried = c
+	if c != nil && o.writing {
 		c.Soon()
 	}
 }
@@ -222,7 +224,8 @@ func (o *outbox) take() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, t := range o.taken {
-		if giveBuffer(t.lent); cap(t.b) == chunkSize && len(o.free) < freeChunks {
+		giveBuffer(t.lent)
+		if cap(t.b) == chunkSize && len(o.free) < freeChunks {
 			o.free = append(o.free, t.b[:0])
 		}
 	}

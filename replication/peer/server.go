@@ -182,7 +182,8 @@ func (s *Server) serve(c net.Conn) {
 	ok := s.greeted(c, p)
 	if err == nil && ok {
 		// Drop did not know this connection before, so what Admit depends on may have changed.
-		if err = s.o.Admit(who); s.o.Self() != self {
+		err = s.o.Admit(who)
+		if s.o.Self() != self {
 			err = errChanged
 		}
 	}

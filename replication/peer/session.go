@@ -174,7 +174,10 @@ func (p *session) call(f frame) bool {
 	}
 	a := &p.asked[0]
 	p.asked = p.asked[1:]
-	a.p, a.id, a.size, a.request = p, f.id, size, p.r.lent
+	a.p = p
+	a.id = f.id
+	a.size = size
+	a.request = p.r.lent
 	p.s.o.Handler.Handle(p.who, p.age.born(f.stamp, p.s.o.Now()), f.payload, a.answer)
 	return true
 }

@@ -59,7 +59,8 @@ func TestTLS(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p, w := pool(t, identity("a"), "b", addr, func(o *PoolOptions) {
-				if o.TLS = test.tls; test.tls == nil {
+				o.TLS = test.tls
+				if test.tls == nil {
 					o.Timeout = 3 * time.Second // a side without TLS waits for an answer that never comes
 				}
 			})

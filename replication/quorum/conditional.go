@@ -71,7 +71,8 @@ func NewConditional(o ConditionalOptions, others []Target) (*Conditional, []Effe
 		}
 	}
 	for ring := range rings(q.two) {
-		if q.reachable = q.waiting(ring) + q.localVote(ring, q.lenient); q.reachable >= q.w {
+		q.reachable = q.waiting(ring) + q.localVote(ring, q.lenient)
+		if q.reachable >= q.w {
 			continue
 		}
 		if q.unknown {

@@ -28,11 +28,13 @@ func TestHintsAreAskedWhereNobodyIsCurrent(t *testing.T) {
 		t.Fatalf("%+v, for hints %d times", es, calls)
 	}
 	for _, n := range []string{"b", "c", "e"} {
-		if es = q.Hash(named(n), 0, false); len(es) != 0 {
+		es = q.Hash(named(n), 0, false)
+		if len(es) != 0 {
 			t.Fatalf("after %s: %+v", n, es)
 		}
 	}
-	if es = q.Hash(named("d"), hashOf(v), false); len(es) != 1 || es[0].Kind != Fetch {
+	es = q.Hash(named("d"), hashOf(v), false)
+	if len(es) != 1 || es[0].Kind != Fetch {
 		t.Fatalf("the hint is not fetched: %+v", es)
 	}
 	repaired := map[Node]bool{}
@@ -60,7 +62,8 @@ func TestHintsThatDoNotAnswer(t *testing.T) {
 	if q.Verdict() != Pending {
 		t.Fatal("it is answered before the hint is known")
 	}
-	if q.Failed(named("d")); q.Verdict() != Met {
+	q.Failed(named("d"))
+	if q.Verdict() != Met {
 		t.Errorf("%v", q.Verdict())
 	}
 }

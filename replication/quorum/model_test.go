@@ -153,9 +153,15 @@ func (m *model) read(i int) {
 			}
 			switch e.Kind {
 			case Ask:
-				m.later(func() { h := m.holds[j].Vector.Hash(); m.later(func() { carry(q.Hash(n, h, true)) }) })
+				m.later(func() {
+					h := m.holds[j].Vector.Hash()
+					m.later(func() { carry(q.Hash(n, h, true)) })
+				})
 			case Fetch:
-				m.later(func() { w := m.holds[j]; m.later(func() { carry(q.Fetched(n, w)) }) })
+				m.later(func() {
+					w := m.holds[j]
+					m.later(func() { carry(q.Fetched(n, w)) })
+				})
 			case Repair:
 				w := *q.Record()
 				m.later(func() {

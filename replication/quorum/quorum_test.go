@@ -270,7 +270,10 @@ func TestConditionalEveryOrder(t *testing.T) {
 
 func conditionalRun(t *testing.T, n, w int, as []Outcome, order []int) {
 	q, effects := NewConditional(ConditionalOptions{N: n, W: w}, owners(n-1))
-	local, merged, answers, accepts := false, false, 0, 0
+	local := false
+	merged := false
+	answers := 0
+	accepts := 0
 	feed := func(es []Effect) {
 		for len(es) > 0 {
 			e := es[0]

@@ -126,7 +126,8 @@ func readRun(t *testing.T, n, r, w int, as []Outcome, order []int, late bool) {
 	vs := versions()
 	alive := 0
 	for i, a := range as {
-		if c.fails[i] = a == 3; !c.fails[i] {
+		c.fails[i] = a == 3
+		if !c.fails[i] {
 			c.holds[i] = vs[a]
 			alive++
 		}
@@ -177,7 +178,8 @@ func readRun(t *testing.T, n, r, w int, as []Outcome, order []int, late bool) {
 	heard := 0
 	for i := range before {
 		if c.counted[i] {
-			if heard++; !c.answer.Vector.Covers(before[i].Vector) {
+			heard++
+			if !c.answer.Vector.Covers(before[i].Vector) {
 				t.Fatalf("n %d r %d w %d, %v in order %v: node %d was heard, but its data is not in the answer", n, r, w, as, order, i)
 			}
 		}
@@ -230,7 +232,8 @@ func TestCatchingUpCountsOnlyWithoutOthers(t *testing.T) {
 		t.Fatal("the read did not wait for the node that has the write")
 	}
 	q.Hash(named("c"), hashOf(v), true)
-	if q.Fetched(named("c"), v); q.Verdict() == Pending {
+	q.Fetched(named("c"), v)
+	if q.Verdict() == Pending {
 		q.Repaired(named("b"), hashOf(v), true, nil)
 	}
 	if q.Verdict() != Met || len(q.Record().Values) != 1 {
@@ -263,7 +266,8 @@ func TestReadOneWaitsForWHolders(t *testing.T) {
 	if q.Verdict() != Pending {
 		t.Fatal("the read ended after a failed repair")
 	}
-	if q.Failed(named("c")); q.Verdict() != NoQuorum {
+	q.Failed(named("c"))
+	if q.Verdict() != NoQuorum {
 		t.Fatal(q.Verdict())
 	}
 }
@@ -289,7 +293,8 @@ func TestExpiredIsRepairedOverALiveValue(t *testing.T) {
 	if len(es) != 1 || es[0].Kind != Repair || es[0].Target.Node != named("b") || q.Verdict() != Pending {
 		t.Fatalf("%v, %+v", q.Verdict(), es)
 	}
-	if es = q.Repaired(named("b"), hashOf(expired), true, nil); !answered(es) || q.Verdict() != Met {
+	es = q.Repaired(named("b"), hashOf(expired), true, nil)
+	if !answered(es) || q.Verdict() != Met {
 		t.Fatalf("%v, %+v", q.Verdict(), es)
 	}
 }
@@ -317,7 +322,8 @@ func TestReadRepairsADamagedCopy(t *testing.T) {
 	if len(es) != 2 || es[0].Kind != Repair || es[0].Target.Node != named("a") || es[1].Kind != Answer || q.Verdict() != Met {
 		t.Fatalf("%+v, %v", es, q.Verdict())
 	}
-	if q, es = NewRead(ReadOptions{R: 1, W: 1}, Target{Node: named("a"), Current: true}, nil, nil); q.Verdict() != ClusterDown {
+	q, es = NewRead(ReadOptions{R: 1, W: 1}, Target{Node: named("a"), Current: true}, nil, nil)
+	if q.Verdict() != ClusterDown {
 		t.Fatalf("%+v, %v", es, q.Verdict())
 	}
 }
@@ -339,7 +345,8 @@ func TestReadAsksASpare(t *testing.T) {
 		if last := es[len(es)-1]; last.Kind != Ask || last.Target.Node != named("c") || q.Verdict() != Pending {
 			t.Fatalf("%s: %+v", name, es)
 		}
-		if q.Hash(named("c"), hashOf(v[0]), true); q.Verdict() != Met {
+		q.Hash(named("c"), hashOf(v[0]), true)
+		if q.Verdict() != Met {
 			t.Fatalf("%s: %v", name, q.Verdict())
 		}
 	}
@@ -355,7 +362,8 @@ func TestRepairThatMeetsANewerValueReadsIt(t *testing.T) {
 		t.Fatalf("%+v, %v", es, q.Verdict())
 	}
 	both := record.Merge(&v[1], &v[2])
-	if es = q.Fetched(named("b"), both); len(es) != 1 || es[0].Kind != Repair || es[0].Target.Node != named("a") {
+	es = q.Fetched(named("b"), both)
+	if len(es) != 1 || es[0].Kind != Repair || es[0].Target.Node != named("a") {
 		t.Fatalf("%+v", es)
 	}
 	q.Repaired(named("a"), hashOf(both), true, nil)

@@ -129,7 +129,8 @@ func writeTwo(t *testing.T, counts []Count, w int, as []Outcome, order []int) {
 	}
 	for at, i := range order {
 		r := WriteReply{Node: node(i)}
-		switch replied[i] = true; as[i] {
+		replied[i] = true
+		switch as[i] {
 		case replyDirty, replyKnown:
 			r.Met, r.Known = true, as[i] == replyKnown
 		case replyFailed:
@@ -253,7 +254,8 @@ func conditionalTwo(t *testing.T, n, w int, counts []Count, as []Outcome, order 
 			es = es[1:]
 			switch e.Kind {
 			case ApplyLocal:
-				if local = as[0] == OK; local {
+				local = as[0] == OK
+				if local {
 					accept(0)
 				}
 				es = append(es, q.Local(local)...)
@@ -270,7 +272,8 @@ func conditionalTwo(t *testing.T, n, w int, counts []Count, as []Outcome, order 
 		if q.verdict != Pending {
 			break
 		}
-		if i++; as[i] == OK {
+		i++
+		if as[i] == OK {
 			accept(i)
 		}
 		unknown = unknown || as[i] == Unknown
@@ -324,7 +327,8 @@ func readTwo(t *testing.T, r, w int, counts []Count, as []Outcome, order []int, 
 	c := &cluster{t: t, holds: make([]record.Versioned, n), fails: make([]bool, n), counted: make([]bool, n), asked: make([]bool, n), replied: make([]bool, n)}
 	vs := versions()
 	for i, a := range as {
-		if c.fails[i] = int(a) == fails; !c.fails[i] {
+		c.fails[i] = int(a) == fails
+		if !c.fails[i] {
 			c.holds[i] = vs[a]
 		}
 	}
@@ -335,7 +339,8 @@ func readTwo(t *testing.T, r, w int, counts []Count, as []Outcome, order []int, 
 	q, es := NewRead(ReadOptions{R: r, W: w, Two: true}, Target{Node: node(0), Count: counts[0], Current: true}, &own, firstFirst(twoRings(counts)[1:]))
 	c.q, c.counted[0] = q, true
 	feed := func(es []Effect) {
-		if c.feed(es); c.answers == 1 && atW == [2]int{} {
+		c.feed(es)
+		if c.answers == 1 && atW == [2]int{} {
 			for ring := range atW {
 				atW[ring] = in(counts, ring, func(i int) bool { return c.holds[i].Vector.Covers(c.answer.Vector) })
 			}

@@ -48,7 +48,8 @@ func writeMix(t *testing.T, w int, as []Outcome, order []int) {
 	var n [replyKinds]int
 	for at, i := range order {
 		r := WriteReply{Node: node(i)}
-		switch n[as[i]]++; as[i] {
+		n[as[i]]++
+		switch as[i] {
 		case replyDirty, replyKnown:
 			r.Met, r.Known = true, as[i] == replyKnown
 		case replyFailed:

@@ -31,7 +31,10 @@ func TestOldRecordsAreNotStored(t *testing.T) {
 	// The node is paused for a minute before it stores the record.
 	n.born = now
 	asked := 0
-	n.server.o.Now = func() time.Duration { asked++; return now + time.Minute }
+	n.server.o.Now = func() time.Duration {
+		asked++
+		return now + time.Minute
+	}
 	if _, err := n.put(true, []string{"k"}, value(dot(9, 9), "v")); !errors.Is(err, coordinator.ErrTooOld) || asked != 1 {
 		t.Errorf("%v, the clock was looked at %d times", err, asked)
 	}

@@ -169,7 +169,11 @@ func (b *batch[T]) release() {
 		return
 	}
 	clear(b.calls)
-	b.since, b.entries, b.written, b.keys, b.calls = 0, b.entries[:0], [64]uint64{}, 0, b.calls[:0]
+	b.since = 0
+	b.entries = b.entries[:0]
+	b.written = [64]uint64{}
+	b.keys = 0
+	b.calls = b.calls[:0]
 	b.of.spare.Put(b)
 }
 

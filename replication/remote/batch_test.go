@@ -182,7 +182,8 @@ func TestFailedBatches(t *testing.T) {
 			ask() // joins the next batch
 		}
 		before := ended
-		if done(nil, broken); ended != before+2 {
+		done(nil, broken)
+		if ended != before+2 {
 			t.Errorf("%d of 2 have ended", ended-before)
 		}
 		if sentFirst {

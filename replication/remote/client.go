@@ -91,14 +91,16 @@ const maxKept = 64 << 10
 
 func (x *call[T]) end(answer []byte, err error) {
 	var result, none T
-	if answer, err = x.c.check(answer, err); err == nil {
+	answer, err = x.c.check(answer, err)
+	if err == nil {
 		result, err = x.read(answer, x.n)
 	}
 	if err != nil {
 		result = none
 	}
 	done := x.done
-	if x.request, x.read, x.done = x.request[:0], nil, nil; cap(x.request) > maxKept {
+	x.request, x.read, x.done = x.request[:0], nil, nil
+	if cap(x.request) > maxKept {
 		x.request = nil
 	}
 	x.from.spare.Put(x) // before done, which may start the next call
@@ -136,7 +138,8 @@ func (c *Client) Write(to coordinator.Node, w *coordinator.WriteRequest, done fu
 	size := 0
 	for i := range w.Records {
 		e := &w.Records[i]
-		if size += len(e.Key.Name) + valueBytes(&e.Versioned); e.Versioned.IsZero() {
+		size += len(e.Key.Name) + valueBytes(&e.Versioned)
+		if e.Versioned.IsZero() {
 			err = notApplied(errNothing)
 		}
 	}

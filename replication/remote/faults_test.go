@@ -47,24 +47,28 @@ func testDamaged(t *testing.T, damage func(*node, string), slow bool) {
 	if !equal(&got[0], &records[0]) || !got[1].IsZero() || !equal(&got[2], &records[2]) {
 		t.Errorf("a fetch with a damaged one: %+v", got)
 	}
-	if _, err = n.fetch("{a}2"); !errors.As(err, &which) {
+	_, err = n.fetch("{a}2")
+	if !errors.As(err, &which) {
 		t.Errorf("a fetch of the damaged one: %v", err)
 	}
 	if a, err := n.hash(names...); err == nil {
 		t.Errorf("the hashes, one of a damaged one: %+v", a)
 	}
-	if _, err = n.hash("{a}1", "{a}3"); err != nil {
+	_, err = n.hash("{a}1", "{a}3")
+	if err != nil {
 		t.Errorf("the hashes of the others: %v", err)
 	}
 	newer := records[0].Put(dot(2, 9), record.NewValue([]byte("newer"), 0))
 	if a, err := n.put(true, names[:2], newer, records[1]); err != nil || a.Refused || len(a.Held[1].Unseen) != 0 {
 		t.Fatalf("a write over it: %+v, %v", a, err)
 	}
-	if got, err = n.fetch(names...); err != nil || !equal(&got[0], &newer) || !equal(&got[1], &records[1]) {
+	got, err = n.fetch(names...)
+	if err != nil || !equal(&got[0], &newer) || !equal(&got[1], &records[1]) {
 		t.Errorf("after the write: %+v, %v", got, err)
 	}
 	damage(n, "{a}3")
-	if _, err = n.fetch("{a}3"); err == nil {
+	_, err = n.fetch("{a}3")
+	if err == nil {
 		t.Error("the third is not damaged")
 	}
 	if a, err := n.put(true, []string{"{a}3"}, records[2]); err != nil || a.Refused {
@@ -77,7 +81,8 @@ func testDamaged(t *testing.T, damage func(*node, string), slow bool) {
 	if err != nil || !a.Refused || n.eng.written() != before {
 		t.Errorf("a conditional write of which a part is not covered: %+v, %v", a, err)
 	}
-	if _, err = n.fetch("{a}2"); !errors.As(err, &which) {
+	_, err = n.fetch("{a}2")
+	if !errors.As(err, &which) {
 		t.Errorf("what is damaged was overwritten by it: %v", err)
 	}
 }
@@ -95,7 +100,8 @@ func TestDurability(t *testing.T) {
 	write("a")
 	write("b")
 	n.Hash(n.self, 0, keysOf("a"), func(_ coordinator.HashAnswer, err error) { ended["hash"] = err })
-	if n.eng.durable(nil); len(ended) != 0 || n.eng.flushes != 0 {
+	n.eng.durable(nil)
+	if len(ended) != 0 || n.eng.flushes != 0 {
 		t.Fatalf("before Idle: %v, %d flushes", ended, n.eng.flushes)
 	}
 	n.server.Idle()
@@ -103,7 +109,8 @@ func TestDurability(t *testing.T) {
 	if len(ended) != 0 || n.eng.flushes != 1 || len(n.eng.waiting) != 1 {
 		t.Fatalf("after Idle: %v, %d flushes, %d wait", ended, n.eng.flushes, len(n.eng.waiting))
 	}
-	if n.eng.durable(nil); len(ended) != 3 || ended["a"] != nil || ended["b"] != nil || ended["hash"] != nil {
+	n.eng.durable(nil)
+	if len(ended) != 3 || ended["a"] != nil || ended["b"] != nil || ended["hash"] != nil {
 		t.Fatalf("when all is durable: %v", ended)
 	}
 	write("c")

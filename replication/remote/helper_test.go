@@ -240,7 +240,10 @@ func (n *node) gathered() {
 
 func (n *node) write(w *coordinator.WriteRequest) (a coordinator.WriteAnswer, err error) {
 	over := make(chan struct{})
-	n.Write(n.self, w, func(got coordinator.WriteAnswer, e error) { a, err = got, e; close(over) })
+	n.Write(n.self, w, func(got coordinator.WriteAnswer, e error) {
+		a, err = got, e
+		close(over)
+	})
 	<-over
 	return a, err
 }
@@ -262,14 +265,20 @@ func keysOf(names ...string) (keys []engine.Key) {
 
 func (n *node) hash(names ...string) (a coordinator.HashAnswer, err error) {
 	over := make(chan struct{})
-	n.Hash(n.self, 0, keysOf(names...), func(got coordinator.HashAnswer, e error) { a, err = got, e; close(over) })
+	n.Hash(n.self, 0, keysOf(names...), func(got coordinator.HashAnswer, e error) {
+		a, err = got, e
+		close(over)
+	})
 	<-over
 	return a, err
 }
 
 func (n *node) fetch(names ...string) (w []record.Versioned, err error) {
 	over := make(chan struct{})
-	n.Fetch(n.self, 0, keysOf(names...), func(got []record.Versioned, e error) { w, err = got, e; close(over) })
+	n.Fetch(n.self, 0, keysOf(names...), func(got []record.Versioned, e error) {
+		w, err = got, e
+		close(over)
+	})
 	<-over
 	return w, err
 }

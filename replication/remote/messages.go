@@ -138,7 +138,8 @@ func readWriteAnswer(b []byte, n int) (a coordinator.WriteAnswer, err error) {
 	a.Held = make([]coordinator.HeldAnswer, n)
 	for i := range a.Held {
 		h := &a.Held[i]
-		if h.Unseen = r.dots(); len(h.Unseen) > 0 {
+		h.Unseen = r.dots()
+		if len(h.Unseen) > 0 {
 			h.Known = r.bool()
 		}
 		if len(h.Unseen) > 0 || a.Refused {
@@ -148,7 +149,8 @@ func readWriteAnswer(b []byte, n int) (a coordinator.WriteAnswer, err error) {
 	}
 	for last := uint64(0); len(r.b) > 0; {
 		number := r.uvarint()
-		if r.expect(number > last && number <= uint64(n)); !r.bad {
+		r.expect(number > last && number <= uint64(n))
+		if !r.bad {
 			a.Held[number-1].Logged, last = true, number
 		}
 	}
@@ -209,7 +211,8 @@ func mark(out []byte, hashes, i int, mark byte) []byte {
 // readHashAnswer fails if one of the records is damaged.
 func readHashAnswer(b []byte, n int) (coordinator.HashAnswer, error) {
 	a, marks, err := readHashes(b, n)
-	if a.Logged = bytes.IndexByte(marks, markLogged) >= 0; bytes.IndexByte(marks, markDamaged) >= 0 {
+	a.Logged = bytes.IndexByte(marks, markLogged) >= 0
+	if bytes.IndexByte(marks, markDamaged) >= 0 {
 		err = errDamaged
 	}
 	return a, err

@@ -207,13 +207,15 @@ func TestCutPage(t *testing.T) {
 	if len(got.list) != 2 || got.next != 1 || !got.more { // with a third it would be too long
 		t.Errorf("%d records, next %d, more %v; want those of one hash", len(got.list), got.next, got.more)
 	}
-	if got = cutPage(page{list[:2], 99, true}); len(got.list) != 2 || got.next != 99 || !got.more {
+	got = cutPage(page{list[:2], 99, true})
+	if len(got.list) != 2 || got.next != 99 || !got.more {
 		t.Errorf("a short page: %d records, %d, %v", len(got.list), got.next, got.more)
 	}
 	for i := range list {
 		list[i].Key.Hash = 0
 	}
-	if got = cutPage(page{list: list}); len(got.list) != len(list) || got.more {
+	got = cutPage(page{list: list})
+	if len(got.list) != len(list) || got.more {
 		t.Errorf("one hash: %d records, more %v", len(got.list), got.more)
 	}
 }

@@ -37,7 +37,10 @@ func (r *repair) note(what string, list []replica.Listed) ([]Held, error) {
 // ends waits for a call for reaping.
 func ends(n *node, call func(ring.ID, uint64, []replica.Listed, func([]Held, error)), number uint64, list []replica.Listed) (held []Held, err error) {
 	over := make(chan struct{})
-	call(n.self, number, list, func(h []Held, e error) { held, err = h, e; close(over) })
+	call(n.self, number, list, func(h []Held, e error) {
+		held, err = h, e
+		close(over)
+	})
 	<-over
 	return held, err
 }

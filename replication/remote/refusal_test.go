@@ -22,10 +22,16 @@ func (n *node) asked(by Ring) map[string]error {
 	n.Groups(n.self, by, []uint16{1, 2}, 2, func(_ []uint64, err error) { ends["groups"] = err })
 	n.Digests(n.self, by, []uint16{1}, func(_ []uint64, err error) { ends["digests"] = err })
 	asked := make(chan struct{})
-	n.Parts(n.self, by, 1, []replica.Part{{}}, func(_ Parts, err error) { ends["parts"] = err; close(asked) })
+	n.Parts(n.self, by, 1, []replica.Part{{}}, func(_ Parts, err error) {
+		ends["parts"] = err
+		close(asked)
+	})
 	<-asked
 	over := make(chan struct{})
-	n.Page(n.self, by, 1, 0, 0, 10, func(_ []replica.Listed, _ uint64, _ bool, err error) { ends["page"] = err; close(over) })
+	n.Page(n.self, by, 1, 0, 0, 10, func(_ []replica.Listed, _ uint64, _ bool, err error) {
+		ends["page"] = err
+		close(over)
+	})
 	<-over
 	return ends
 }
@@ -63,7 +69,8 @@ func TestRings(t *testing.T) {
 			t.Errorf("%s, while a write by an older ring is under way: %v", what, err)
 		}
 	}
-	if pass.Leave(); n.asked(Ring{Number: 6, Reached: true})["page"] != nil {
+	pass.Leave()
+	if n.asked(Ring{Number: 6, Reached: true})["page"] != nil {
 		t.Error("a page is refused, though nothing of an older ring is under way")
 	}
 }

@@ -49,7 +49,10 @@ func readPeerStatus(b []byte, _ int) (s PeerStatus, err error) {
 	r := open(b, KindPeerStatus)
 	flags := r.byte(3)
 	s.Suspected, s.Current = flags&1 != 0, flags&2 != 0
-	s.Suspicions, s.Start, s.Foreign, s.Ring = r.uint64(), r.uint64(), int64(r.uint64()), r.uint64()
+	s.Suspicions = r.uint64()
+	s.Start = r.uint64()
+	s.Foreign = int64(r.uint64())
+	s.Ring = r.uint64()
 	quiet := r.uint64()
 	r.expect(quiet <= uint64(math.MaxInt64/time.Millisecond))
 	s.Quiet, s.Mark, s.Known = time.Duration(quiet)*time.Millisecond, r.uint64(), r.uint64()
@@ -240,7 +243,11 @@ func appendPageRequest(dst []byte, p pageRequest) []byte {
 
 func readPageRequest(b []byte) (p pageRequest, err error) {
 	r := open(b, KindPage)
-	p.ring, p.slot, p.from, p.end, p.most = r.ring(), r.uint16(), r.uint64(), r.uint64(), r.uvarint()
+	p.ring = r.ring()
+	p.slot = r.uint16()
+	p.from = r.uint64()
+	p.end = r.uint64()
+	p.most = r.uvarint()
 	r.expect(p.slot < engine.Slots && (p.end == 0 || p.end > p.from))
 	return p, r.end()
 }
@@ -288,7 +295,8 @@ func (r *reader) listed() []replica.Listed {
 // readPage reads the answer to asked.
 func readPage(b []byte, asked pageRequest) (p page, err error) {
 	r := open(b, KindPage)
-	if p.more = r.bool(); p.more {
+	p.more = r.bool()
+	if p.more {
 		p.next = r.uint64()
 		r.expect(p.next > asked.from && (asked.end == 0 || p.next < asked.end))
 	}

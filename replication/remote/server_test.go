@@ -125,10 +125,12 @@ func TestConditionalIsAllOrNone(t *testing.T) {
 		t.Errorf("something was stored: %+v", a)
 	}
 	next := old.Put(dot(2, 4), record.NewValue([]byte("new"), 0))
-	if a, err = n.put(true, []string{"{a}2", "{a}1"}, value(dot(2, 2), "new"), next); err != nil || a.Refused || n.eng.written() != before+2 {
+	a, err = n.put(true, []string{"{a}2", "{a}1"}, value(dot(2, 2), "new"), next)
+	if err != nil || a.Refused || n.eng.written() != before+2 {
 		t.Errorf("both are covered: %+v, %v", a, err)
 	}
-	if a, err = n.put(true, []string{"{a}1"}, next); err != nil || a.Refused || n.eng.written() != before+2 {
+	a, err = n.put(true, []string{"{a}1"}, next)
+	if err != nil || a.Refused || n.eng.written() != before+2 {
 		t.Errorf("the same again: %+v, %v", a, err)
 	}
 	if n.observed != 4 {
@@ -145,7 +147,8 @@ func TestBadRecordsAreRefused(t *testing.T) {
 	if !errors.Is(err, coordinator.ErrNotApplied) {
 		t.Errorf("error %v", err)
 	}
-	if _, err = n.put(false, []string{"twice", "twice"}, value(dot(1, 1), "x"), value(dot(1, 2), "y")); !errors.Is(err, coordinator.ErrNotApplied) {
+	_, err = n.put(false, []string{"twice", "twice"}, value(dot(1, 1), "x"), value(dot(1, 2), "y"))
+	if !errors.Is(err, coordinator.ErrNotApplied) {
 		t.Errorf("a key twice: %v", err)
 	}
 	if n.eng.written() != 0 || n.observed != 0 {

@@ -53,8 +53,15 @@ const (
 // work carries out a request for records.
 func (s *Server) work(kind Kind, born time.Duration, request []byte, answer func([]byte, error)) {
 	w := s.works.Get().(*work)
-	w.kind, w.born, w.answer, w.tried, w.pos = kind, born, answer, true, 0
-	w.metaOnly, w.second, w.waits, w.doubt = kind == KindHash, false, 0, w.doubt[:0]
+	w.kind = kind
+	w.born = born
+	w.answer = answer
+	w.tried = true
+	w.pos = 0
+	w.metaOnly = kind == KindHash
+	w.second = false
+	w.waits = 0
+	w.doubt = w.doubt[:0]
 	if err := w.read(request); err != nil {
 		w.fail(err)
 		return
@@ -138,12 +145,14 @@ var errTwice = errors.New("remote: a key occurs twice")
 func (w *work) read(request []byte) (err error) {
 	w.keys = w.keys[:0]
 	if w.kind != KindWrite {
-		if w.ring, w.keys, err = readKeys(request, w.kind, w.keys); err != nil {
+		w.ring, w.keys, err = readKeys(request, w.kind, w.keys)
+		if err != nil {
 			return err
 		}
 		return w.prepare()
 	}
-	if err = readWriteRequest(request, &w.write); err != nil {
+	err = readWriteRequest(request, &w.write)
+	if err != nil {
 		return err
 	}
 	w.ring = w.write.Ring
@@ -153,7 +162,8 @@ func (w *work) read(request []byte) (err error) {
 	for i := range w.write.Checks {
 		w.keys = append(w.keys, w.write.Checks[i].Key)
 	}
-	if err = w.prepare(); err != nil {
+	err = w.prepare()
+	if err != nil {
 		return err
 	}
 	for i := range slices.Backward(w.write.Records) { // the last is usually the latest, and earlier ones are cheap

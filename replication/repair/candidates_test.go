@@ -23,13 +23,25 @@ func TestQuiet(t *testing.T) {
 		{"all have been quiet for long", func(*quietTimes) {}, now - 2*time.Minute, true},
 		{"one has not", func(k *quietTimes) { k.heard(b, now, now, 7, need-time.Millisecond) }, now - need + time.Millisecond, false},
 		{"one just long enough", func(k *quietTimes) { k.heard(b, now, now, 7, need) }, now - need, true},
-		{"an answer takes long: it counts from its end", func(k *quietTimes) { k.heard(c, now, now, 7, 0); k.heard(c, now, now+time.Second, 7, 3*time.Minute) }, now - 2*time.Minute, true},
+		{"an answer takes long: it counts from its end", func(k *quietTimes) {
+			k.heard(c, now, now, 7, 0)
+			k.heard(c, now, now+time.Second, 7, 3*time.Minute)
+		}, now - 2*time.Minute, true},
 		{"this node was disturbed", func(k *quietTimes) { k.disturb(now - need + 1) }, now - need + 1, false},
 		{"this node has not looked for a while", func(k *quietTimes) { k.looked = now - fresh - 1 }, now, false},
-		{"this node was stopped", func(k *quietTimes) { k.looked = now - fresh - 1; k.look(now, true) }, now, false},
-		{"this node looks again in time", func(k *quietTimes) { k.looked = now - fresh; k.look(now, true) }, now - 2*time.Minute, true},
+		{"this node was stopped", func(k *quietTimes) {
+			k.looked = now - fresh - 1
+			k.look(now, true)
+		}, now, false},
+		{"this node looks again in time", func(k *quietTimes) {
+			k.looked = now - fresh
+			k.look(now, true)
+		}, now - 2*time.Minute, true},
 		{"an answer that was overtaken", func(k *quietTimes) { k.heard(b, now-1, now, 7, 0) }, now - 2*time.Minute, true},
-		{"a word is too old", func(k *quietTimes) { delete(k.answers, b); k.heard(b, now-fresh-1, now-fresh, 7, 9*time.Minute) }, now, false},
+		{"a word is too old", func(k *quietTimes) {
+			delete(k.answers, b)
+			k.heard(b, now-fresh-1, now-fresh, 7, 9*time.Minute)
+		}, now, false},
 		{"another ring", func(k *quietTimes) { k.heard(c, now, now, 8, 9*time.Minute) }, now, false},
 		{"one has said nothing", func(k *quietTimes) { delete(k.answers, c) }, now, false},
 	} {
@@ -116,7 +128,8 @@ func runPass(t *rapid.T, s *candidates, twin noteTwin, slot uint16, now, quiet t
 			delete(twin, id)
 		}
 	}
-	if delete(last, slot); rapid.IntRange(0, 4).Draw(t, "fails") == 0 {
+	delete(last, slot)
+	if rapid.IntRange(0, 4).Draw(t, "fails") == 0 {
 		return
 	}
 	for id, at := range added {

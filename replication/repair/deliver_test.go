@@ -123,7 +123,10 @@ func TestDeliveredTwice(t *testing.T) {
 		}
 		var lost atomic.Int64
 		c.mu.Lock()
-		c.lose = func(string) bool { n := lost.Add(1); return n%3 == 0 && n < 60 }
+		c.lose = func(string) bool {
+			n := lost.Add(1)
+			return n%3 == 0 && n < 60
+		}
 		c.mu.Unlock()
 		c.wait("all goes home", func() bool { return c.foreign() == 0 })
 		if n := lost.Load(); n < 10 {

@@ -46,7 +46,8 @@ func (r *Repair) openDirectory() {
 	b, err := r.o.Marks.Load()
 	if err == nil && b != nil {
 		var m *marks
-		if m, err = decodeMarks(b); err == nil {
+		m, err = decodeMarks(b)
+		if err == nil {
 			d.marks = m
 		}
 	}

@@ -95,7 +95,10 @@ func TestARestoredBackup(t *testing.T) {
 			old := c.node('c').backup()
 			c.set(k, "", "abc")
 			c.set(live, "new", "abc")
-			c.wait("the deleted key is reaped", func() bool { c.age(5 * time.Second); return c.entries("abc") == 3 })
+			c.wait("the deleted key is reaped", func() bool {
+				c.age(5 * time.Second)
+				return c.entries("abc") == 3
+			})
 			c.stop('c')
 			c.age(quiet)
 			c.startOn('c', false, old)
@@ -309,7 +312,8 @@ func TestRebuildingIsRemembered(t *testing.T) {
 		half := n.backup()
 		half.entries = c.node('a').backup().entries[:3]
 		c.stop('c')
-		if n = c.startOn('c', false, half); !n.repair.Lost() {
+		n = c.startOn('c', false, half)
+		if !n.repair.Lost() {
 			t.Error("it takes itself for whole")
 		}
 		c.answers('c', "ab")

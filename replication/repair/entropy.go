@@ -60,7 +60,8 @@ func (r *Repair) round(ctx context.Context, id ring.ID, only *replica.SlotSet) e
 	x.limit = r.entropyLimit
 	apart, err := x.differing(shared)
 	if err == nil && len(apart) > 0 {
-		if err = task.Pause(ctx, r.o.Tasks, secondLook); err == nil {
+		err = task.Pause(ctx, r.o.Tasks, secondLook)
+		if err == nil {
 			apart, err = x.differing(apart)
 		}
 	}

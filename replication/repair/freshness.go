@@ -177,7 +177,11 @@ func (f *freshness) answer(id ring.ID, q question, a remote.PeerStatus) (again, 
 		m.run = q.number
 	}
 	m.asked, m.clear, m.answered = q.number, q.at, q.at
-	m.heard, m.process, m.suspicions, m.suspected, m.current = true, a.Start, a.Suspicions, a.Suspected, a.Current
+	m.heard = true
+	m.process = a.Start
+	m.suspicions = a.Suspicions
+	m.suspected = a.Suspected
+	m.current = a.Current
 	if a.Suspected {
 		m.clear = never
 	}

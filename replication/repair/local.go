@@ -160,7 +160,8 @@ func (r *Repair) merge(keys []engine.Key, got []record.Versioned, since time.Dur
 	}
 	hashes, late := make([]uint64, len(keys)), false
 	err = r.change(engine.Write, keys, func(t *replica.Records, first int) {
-		if late = late || r.o.Ages()-since >= coordinator.MaxAge; late {
+		late = late || r.o.Ages()-since >= coordinator.MaxAge
+		if late {
 			return
 		}
 		for i := range t.Len() {

@@ -58,7 +58,8 @@ func TestMarksGrow(t *testing.T) {
 	}{
 		{time.Second, 500, 2000}, {0, -5, 2000}, {time.Second, 9000, 9000}, {time.Second, 1, 10000}, {-time.Second, 1, 10000},
 	} {
-		if m.grow(x.elapsed, x.clock); m.own != x.want {
+		m.grow(x.elapsed, x.clock)
+		if m.own != x.want {
 			t.Errorf("after %v by %d: %d, want %d", x.elapsed, x.clock, m.own, x.want)
 		}
 	}
@@ -67,7 +68,10 @@ func TestMarksGrow(t *testing.T) {
 // TestMarksAreBounded checks that the number of known members is limited, and that their marks are still updated.
 func TestMarksAreBounded(t *testing.T) {
 	m := &marks{known: map[ring.ID]uint64{}}
-	id := func(i int) (id ring.ID) { id[0], id[1] = byte(i>>8), byte(i); return id }
+	id := func(i int) (id ring.ID) {
+		id[0], id[1] = byte(i>>8), byte(i)
+		return id
+	}
 	for i := range maxKnown + 3 {
 		m.heard(id(i), 1)
 	}

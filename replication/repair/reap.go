@@ -240,7 +240,8 @@ func (b *reaping) flush() error {
 	if len(ripe) > 0 {
 		// This node comes last, so that it still has what others fail to reap, and leads again.
 		n := 0
-		if _, err = b.askOwners(ripe, r.o.Peers.Reap); err == nil {
+		_, err = b.askOwners(ripe, r.o.Peers.Reap)
+		if err == nil {
 			n, err = r.reapHere(b.layout, ripe)
 		}
 		r.o.Log.Debug("dead records were removed and long ones shortened", "records", n, "of", len(ripe), "err", err)

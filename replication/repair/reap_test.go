@@ -250,12 +250,19 @@ func TestOneOwnerUnreachable(t *testing.T) {
 // TestInterruptionsForgetNotes checks that any disturbance between the two steps restarts both.
 func TestInterruptionsForgetNotes(t *testing.T) {
 	for name, disturb := range map[string]func(c *cluster){
-		"a member does not answer for a moment": func(c *cluster) { c.suspect('d', "b"); c.age(time.Second); c.answers('d', "b") },
+		"a member does not answer for a moment": func(c *cluster) {
+			c.suspect('d', "b")
+			c.age(time.Second)
+			c.answers('d', "b")
+		},
 		"a member restarts": func(c *cluster) {
 			c.stop('d')
 			c.start('d', true)
 		},
-		"the ring changes": func(c *cluster) { c.ring++; c.changeView("abcd") },
+		"the ring changes": func(c *cluster) {
+			c.ring++
+			c.changeView("abcd")
+		},
 		"a foreign record comes and goes": func(c *cluster) {
 			var none record.Versioned
 			w := none.Delete(record.Dot{Actor: 77, HLC: 1 << 16})

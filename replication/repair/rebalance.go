@@ -60,12 +60,18 @@ func (r *Repair) Progress() (p Progress) {
 	if t == nil {
 		return p
 	}
-	p.Of, p.Poor, p.Slots, p.Got = len(t.slots), t.poor, f.countFetched(false), t.countMet()
+	p.Of = len(t.slots)
+	p.Poor = t.poor
+	p.Slots = f.countFetched(false)
+	p.Got = t.countMet()
 	s := &r.takeover
 	if s.of != t {
 		return p
 	}
-	p.Records, p.Bytes, p.Began, p.Took = s.records, s.bytes, s.wall, r.now()-s.began
+	p.Records = s.records
+	p.Bytes = s.bytes
+	p.Began = s.wall
+	p.Took = r.now() - s.began
 	switch {
 	case s.ended > 0:
 		p.Took = s.ended - s.began

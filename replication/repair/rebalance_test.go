@@ -331,7 +331,10 @@ func TestAJoinerIsKilled(t *testing.T) {
 				c.fill(someKeys, c.view.Owners)
 				c.decide(2, "abcd", "abc", "abcd", "", "abcd")
 				if when == "in the middle" {
-					c.wait("it has begun", func() bool { p := c.node('d').repair.Progress(); return p.Slots > 0 && p.Records > 0 })
+					c.wait("it has begun", func() bool {
+						p := c.node('d').repair.Progress()
+						return p.Slots > 0 && p.Records > 0
+					})
 				} else {
 					c.waitEqual("d", 2)
 				}
@@ -444,7 +447,10 @@ func TestTheRateOfAGain(t *testing.T) {
 		began := time.Now()
 		c.decide(2, "abcd", "abc", "abcd", "", "abcd")
 		var half Progress
-		c.wait("half of it", func() bool { half = d.repair.Progress(); return half.Bytes > 400_000 })
+		c.wait("half of it", func() bool {
+			half = d.repair.Progress()
+			return half.Bytes > 400_000
+		})
 		c.waitEqual("d", 2)
 		took, p := time.Since(began), d.repair.Progress()
 		if took < 7*time.Second || took > 14*time.Second || p.Bytes < 900_000 || p.Bytes > 1_100_000 {

@@ -222,7 +222,8 @@ func (f *freshness) setTakeover(previous *layout) (gained bool) {
 		}
 	}
 	if f.takeover == nil || !f.takeover.same(f.layout) || f.layout.view.Joined {
-		if f.takeover = newTakeover(f.layout, f.w); f.takeover != nil {
+		f.takeover = newTakeover(f.layout, f.w)
+		if f.takeover != nil {
 			f.takeover.restart(f.next())
 		}
 	}

@@ -51,7 +51,8 @@ func newLayout(v *View) *layout {
 	known := map[string]bool{}
 	var run []uint16
 	for slot := range uint16(engine.Slots) {
-		if run = append(run, slot); slot == engine.Slots-1 || !v.alike(slot, slot+1) {
+		run = append(run, slot)
+		if slot == engine.Slots-1 || !v.alike(slot, slot+1) {
 			l.add(run, known)
 			run = run[:0]
 		}

@@ -100,7 +100,8 @@ func fill(t testing.TB, s *replica.Store, n int, format string) {
 		for ; r.Len() < min(n, 500) && i < n; i++ {
 			r.Key(replica.KeyOf(fmt.Appendf(nil, format, i)))
 		}
-		if s.DoRecords(&r); r.Err() != nil {
+		s.DoRecords(&r)
+		if r.Err() != nil {
 			t.Fatal(r.Err())
 		}
 	}
@@ -113,7 +114,8 @@ func putOne(t testing.TB, s *replica.Store, name string, version uint64) {
 	var r replica.Records
 	r.Reset(s, engine.MetaOnly, filler{version})
 	r.Key(replica.KeyOf([]byte(name)))
-	if s.DoRecords(&r); r.Err() != nil {
+	s.DoRecords(&r)
+	if r.Err() != nil {
 		t.Fatal(r.Err())
 	}
 }
@@ -186,12 +188,18 @@ func TestForgedAnswers(t *testing.T) {
 		fails  bool
 		equals bool // in the end
 	}{
-		"fewer groups": {groups, func(b []byte) []byte { b[2]--; return b[:len(b)-8] }, true, false},
-		"cut groups":   {groups, func(b []byte) []byte { return b[:len(b)-1] }, true, false},
-		"other groups": {groups, func(b []byte) []byte { b[len(b)-1]++; return b }, false, true},
-		"cut parts":    {parts, func(b []byte) []byte { return b[:len(b)-1] }, true, false},
-		"no parts":     {parts, func([]byte) []byte { return []byte{parts, 2, 100, 0} }, false, true},
-		"more parts":   {parts, func(b []byte) []byte { return append([]byte{parts, 2, 100, 99}, make([]byte, 99*128)...) }, true, false},
+		"fewer groups": {groups, func(b []byte) []byte {
+			b[2]--
+			return b[:len(b)-8]
+		}, true, false},
+		"cut groups": {groups, func(b []byte) []byte { return b[:len(b)-1] }, true, false},
+		"other groups": {groups, func(b []byte) []byte {
+			b[len(b)-1]++
+			return b
+		}, false, true},
+		"cut parts":  {parts, func(b []byte) []byte { return b[:len(b)-1] }, true, false},
+		"no parts":   {parts, func([]byte) []byte { return []byte{parts, 2, 100, 0} }, false, true},
+		"more parts": {parts, func(b []byte) []byte { return append([]byte{parts, 2, 100, 99}, make([]byte, 99*128)...) }, true, false},
 		"all parts differ": {parts, func(b []byte) []byte {
 			for i := 6; i < len(b); i++ {
 				b[i] ^= 0xa5
@@ -234,7 +242,8 @@ func BenchmarkCompare(b *testing.B) {
 			fill(b, w.b, 100_000, "{a}%d")
 			version := uint64(8)
 			for b.Loop() {
-				if version++; apart {
+				version++
+				if apart {
 					putOne(b, w.b, "{a}777", version)
 				}
 				if err := w.meet(); err != nil {

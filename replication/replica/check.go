@@ -18,7 +18,8 @@ func Check(r engine.Reader, report func(fault string)) error {
 	c := checker{reader: r, report: report, owners: map[uint64]*owner{}, order: inOrder}
 	var errs []error
 	errs = append(errs, r.Each(orderKey().Slot, orderSpace, func(_ engine.Key, m engine.Meta) {
-		if c.order = orderIn(m); !c.order.valid() {
+		c.order = orderIn(m)
+		if !c.order.valid() {
 			report("the order of the databases is damaged")
 			c.order = inOrder
 		}
@@ -126,7 +127,8 @@ func (c *checker) key(k *engine.Key) {
 			pages.add(page)
 		}
 	})
-	if err = errors.Join(err, c.err); err != nil {
+	err = errors.Join(err, c.err)
+	if err != nil {
 		c.report(fmt.Sprintf("%s: %v", c.nameOf(k), err))
 		if name, _ := collection.NameOf(x.Body); pages != nil {
 			c.owners[name].damaged = true

@@ -94,7 +94,10 @@ func TestCheck(t *testing.T) {
 		}
 		alter(test.space, test.f)
 		faults := faultsOf(t, liveReader{s.Store})
-		if !slices.ContainsFunc(faults, func(f string) bool { ok, _ := filepath.Match(test.want, f); return ok }) {
+		if !slices.ContainsFunc(faults, func(f string) bool {
+			ok, _ := filepath.Match(test.want, f)
+			return ok
+		}) {
 			t.Errorf("Check reports %q, want %q", faults, test.want)
 		}
 		if err := s.Empty(); err != nil {

@@ -99,7 +99,8 @@ func TestDamage(t *testing.T) {
 					t.Error("writeNote returns a note although a record is damaged")
 				}
 				mendDamage(t, b, e, whole, other)
-				if e.slow = false; b.Digest(slot) != intact {
+				e.slow = false
+				if b.Digest(slot) != intact {
 					t.Errorf("written again, the digest is %x, want %x", b.Digest(slot), intact)
 				}
 				model{"{a}bad": whole, "{a}other": whole}.check(b, true)

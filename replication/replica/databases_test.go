@@ -136,7 +136,8 @@ func checkDatabase(t *rapid.T, s *replica.Store, c *clock, model map[dbKey]strin
 		if err != nil {
 			t.Fatal(err)
 		}
-		if from = next; from >= 1<<53 {
+		from = next
+		if from >= 1<<53 {
 			t.Fatalf("cursor %d", from)
 		}
 	}

@@ -38,7 +38,8 @@ func (t *Txn) again() bool {
 // Decide implements engine.Step. It gives the step the values of the entries, and converts the
 // step's changes to entries.
 func (t *Txn) Decide(e *engine.Txn) {
-	if t.moved = t.outdated(); t.moved {
+	t.moved = t.outdated()
+	if t.moved {
 		return
 	}
 	if e.Mode == MetaOnly && t.stage != forced && needsValues(e.Old) {
@@ -65,7 +66,8 @@ func (t *Txn) Decide(e *engine.Txn) {
 	t.deciding = true
 	t.step.Decide(t)
 	t.deciding = false
-	if t.rerun = t.Again() || t.parts.all; t.rerun || t.left && !t.unlocked || e.Mode == engine.Read {
+	t.rerun = t.Again() || t.parts.all
+	if t.rerun || t.left && !t.unlocked || e.Mode == engine.Read {
 		return
 	}
 	if t.journal != nil && t.journal.Unlogged != nil { // the step has added such keys
@@ -137,7 +139,8 @@ func (t *Txn) decode(v *val, old *engine.Entry) {
 	}
 	if hashOf(&old.Meta) == 0 {
 		var r record.Record
-		if v.corrupt = r.Decode(old.Value) != nil; !v.corrupt {
+		v.corrupt = r.Decode(old.Value) != nil
+		if !v.corrupt {
 			v.data, v.version, v.corrupt = r.Value, uint64(r.Dot.HLC), r.Verify() != nil
 		}
 		return
@@ -168,7 +171,8 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
 	switch {
 	case v.found && v.changed:
-		if t.put(v, k, c); v.use != 0 {
+		t.put(v, k, c)
+		if v.use != 0 {
 			c.Use = v.use
 		} else if !old.Found || lapsed {
 			c.Use = s.policy.Load().Fresh(t.now)
@@ -199,7 +203,10 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 		t.eng.Upgrade()
 		x := record.Collection{Type: v.kind, HLC: s.clock.After(v.floor, t.now), ExpireAt: v.expireAt}
 		t.heads = record.AppendCollectionHead(t.heads, &x)
-		c.Action, c.Head, c.Body, c.Varies = engine.Put, t.heads[from:], v.data, true
+		c.Action = engine.Put
+		c.Head = t.heads[from:]
+		c.Body = v.data
+		c.Varies = true
 		setMeta(&c.Meta, v.expireAt, typeNumber(v.kind, v.data))
 		s.setState(&v.after, k, &c.Meta)
 		return

@@ -73,14 +73,21 @@ func TestCountersAfterARejectedWrite(t *testing.T) {
 		}
 		e.fault = errors.New("no room after all")
 		for name, f := range map[string]step{
-			"set, forever": func(t *replica.Txn) { t.Set(0, []byte("w"), 0); t.Set(1, []byte("w"), 0) },
+			"set, forever": func(t *replica.Txn) {
+				t.Set(0, []byte("w"), 0)
+				t.Set(1, []byte("w"), 0)
+			},
 			"set, expiring": func(t *replica.Txn) {
 				t.Set(0, []byte("w"), at+7)
 				t.Set(1, []byte("w"), at+7)
 				t.Set(2, []byte("w"), at+7)
 				t.Set(3, []byte("w"), at+7)
 			},
-			"delete":  func(t *replica.Txn) { t.Delete(0); t.Delete(1); t.Delete(2) },
+			"delete": func(t *replica.Txn) {
+				t.Delete(0)
+				t.Delete(1)
+				t.Delete(2)
+			},
 			"nothing": func(*replica.Txn) {},
 		} {
 			n, err := changes(f, "expiring", "plain", "lapsed", "new")
@@ -91,7 +98,11 @@ func TestCountersAfterARejectedWrite(t *testing.T) {
 			}
 		}
 		e.fault = nil
-		n, err := changes(func(t *replica.Txn) { t.Set(0, []byte("w"), 0); t.Delete(1); t.Delete(3) }, "expiring", "plain", "lapsed", "new")
+		n, err := changes(func(t *replica.Txn) {
+			t.Set(0, []byte("w"), 0)
+			t.Delete(1)
+			t.Delete(3)
+		}, "expiring", "plain", "lapsed", "new")
 		if keys, _ := s.Expiring(nil); n != 2 || err != nil || keys != 0 || s.Counters().Expired != 1 {
 			t.Errorf("%d changes, error %v; %d keys expire, %d have expired", n, err, keys, s.Counters().Expired)
 		}

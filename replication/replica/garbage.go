@@ -94,7 +94,8 @@ func (s *Store) collectGarbage(late func() bool) bool {
 		for s.eng.Len(slot, garbageSpace) > 0 {
 			var g garbage
 			scan := engine.Scan{Slot: slot, Space: garbageSpace, Visit: &g}
-			if s.scan(&scan, true); scan.Err != nil || g.name == 0 {
+			s.scan(&scan, true)
+			if scan.Err != nil || g.name == 0 {
 				break
 			}
 			err := g.free(s)

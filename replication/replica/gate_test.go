@@ -59,7 +59,8 @@ func TestGateOfAnotherCluster(t *testing.T) {
 	if _, ok := g.Enter(1); ok {
 		t.Fatal("a write of an old ring entered")
 	}
-	if pass.Leave(); !g.Quiet() {
+	pass.Leave()
+	if !g.Quiet() {
 		t.Fatal("not quiet at the end")
 	}
 }

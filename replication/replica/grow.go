@@ -89,7 +89,8 @@ func (g *grower) tend(slot uint16, late func() bool) bool {
 			return false
 		}
 		var err error
-		if more, err = g.fill.next(); err != nil {
+		more, err = g.fill.next()
+		if err != nil {
 			s.log.Error("cannot compute the digests of a slot", "slot", slot, "err", err)
 			g.pause, more = growPause, false
 		}
@@ -115,7 +116,8 @@ func (f *filler) next() (more bool, err error) {
 	x := &f.store.slots[f.slot]
 	f.seen, f.more, f.gen = 0, false, x.changed.Load()
 	scan := engine.Scan{Slot: f.slot, From: f.from, Visit: f}
-	if f.store.scan(&scan, true); scan.Err != nil {
+	f.store.scan(&scan, true)
+	if scan.Err != nil {
 		x.tree.CompareAndSwap(f.tree, nil)
 		return false, scan.Err
 	}

@@ -122,7 +122,8 @@ func (b *harness) put(key string, w record.Versioned) {
 func (b *harness) whole(key string) (w record.Versioned, err error) {
 	err = errors.Join(b.records(Read, func(r *Records) {
 		var got *record.Versioned
-		if got, err = r.Versioned(0); err == nil {
+		got, err = r.Versioned(0)
+		if err == nil {
 			w = copied(got)
 		}
 	}, key), err)
@@ -153,7 +154,10 @@ var errRefused = errors.New("no room after all")
 func (b *harness) listPage(slot uint16, from uint64, most int) (page []Listed, next uint64, more bool, err error) {
 	ended := make(chan struct{})
 	b.StartRange(slot, from, 0, most, func(p []Listed, n uint64, m bool, e error) {
-		page, next, more, err = p, n, m, e
+		page = p
+		next = n
+		more = m
+		err = e
 		close(ended)
 	})
 	<-ended

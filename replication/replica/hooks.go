@@ -13,7 +13,10 @@ import (
 func (t *Txn) Begin(step Step) {
 	t.step = step
 	t.eng.Err, t.eng.Pos = nil, 0
-	t.expired, t.counted, t.changes, t.needsLog = false, false, 0, false
+	t.expired = false
+	t.counted = false
+	t.changes = 0
+	t.needsLog = false
 	t.room()
 	clear(t.vals)
 }

@@ -46,7 +46,8 @@ func (s *Store) loadRegion(r region) {
 		s.slots[r].tree.Store(t)
 	}
 	scan := s.scanOf(r, 0, loader{s})
-	if s.scan(&scan, true); scan.Err != nil {
+	s.scan(&scan, true)
+	if scan.Err != nil {
 		s.slots[r].forget()
 		s.log.Error("cannot read all entries of a slot", "database", s.ordered().database(r.space()), "slot", r.slot(), "err", scan.Err)
 		s.dueBy(r, 0)

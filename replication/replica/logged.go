@@ -88,7 +88,8 @@ func (s *Store) OpenLogged(life time.Duration) *Logged {
 	}
 	for slot := range uint16(engine.Slots) {
 		l.due[slot][0].Store(never)
-		if l.due[slot][1].Store(never); s.eng.Len(slot, stateSpace) > 0 {
+		l.due[slot][1].Store(never)
+		if s.eng.Len(slot, stateSpace) > 0 {
 			l.used.Add(slot)
 			l.AllDueBy(slot, 0)
 			l.claims.Add(s.eng.Len(slot, claimSpace))
@@ -126,7 +127,8 @@ func (s *Store) Logged() *Logged { return s.logged }
 
 // prefetch announces entries that will probably be written next. It changes the slice.
 func (l *Logged) prefetch(keys []engine.Key) {
-	if l.store.eng.Prefetch(keys, MetaOnly); !l.KeepsStates() {
+	l.store.eng.Prefetch(keys, MetaOnly)
+	if !l.KeepsStates() {
 		return
 	}
 	keys = slices.CompactFunc(keys, func(a, b engine.Key) bool { return a.Slot == b.Slot })
@@ -199,7 +201,8 @@ func (l *Logged) TakeDue(now int64, f func(slot uint16, spaces []uint8)) {
 		if others.take(now) {
 			spaces = append(spaces, claimSpace, garbageSpace)
 		}
-		if l.anyDue.lower(min(keys.Load(), others.Load())); spaces != nil {
+		l.anyDue.lower(min(keys.Load(), others.Load()))
+		if spaces != nil {
 			f(slot, spaces)
 		}
 	}

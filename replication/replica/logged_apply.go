@@ -57,8 +57,15 @@ func (l *Logged) newApplier() *applier {
 		a = &applier{l: l}
 		a.eng.Step = a
 	}
-	a.parts, a.changes, a.eng.Keys, a.eng.Mode = a.parts[:0], a.changes[:0], a.eng.Keys[:0], MetaOnly
-	a.tallies, a.rests, a.sent, a.size, a.now = a.tallies[:0], a.rests[:0], 0, 0, 0
+	a.parts = a.parts[:0]
+	a.changes = a.changes[:0]
+	a.eng.Keys = a.eng.Keys[:0]
+	a.eng.Mode = MetaOnly
+	a.tallies = a.tallies[:0]
+	a.rests = a.rests[:0]
+	a.sent = 0
+	a.size = 0
+	a.now = 0
 	return a
 }
 
@@ -106,16 +113,24 @@ func (a *applier) add(w *Sent) bool {
 	if err != nil || !fits {
 		clear(a.eng.Keys[key:])
 		clear(a.changes[change:])
-		if a.eng.Keys, a.changes = a.eng.Keys[:key], a.changes[:change]; !fits {
+		a.eng.Keys, a.changes = a.eng.Keys[:key], a.changes[:change]
+		if !fits {
 			return false
 		}
-	} else if a.sent, a.size = a.sent+len(w.Changes), a.size+size; mode == Write {
-		a.eng.Mode = Write
+	} else {
+		a.sent, a.size = a.sent+len(w.Changes), a.size+size
+		if mode == Write {
+			a.eng.Mode = Write
+		}
 	}
 	a.l.used.Add(w.Slot)
 	a.parts = append(a.parts, appliedPart{})
 	p := &a.parts[len(a.parts)-1]
-	p.Sent, p.key, p.change, p.result.Err, p.malformed = w, key, change, err, err != nil
+	p.Sent = w
+	p.key = key
+	p.change = change
+	p.result.Err = err
+	p.malformed = err != nil
 	p.keys, p.changes = len(a.eng.Keys)-key, len(a.changes)-change
 	return true
 }
@@ -127,13 +142,17 @@ func (a *applier) read(w *Sent) (mode engine.Mode, size int, _ error) {
 	for r.More() {
 		a.changes, a.eng.Keys = append(a.changes, slotlog.Change{}), append(a.eng.Keys, engine.Key{})
 		c, k := &a.changes[len(a.changes)-1], &a.eng.Keys[len(a.eng.Keys)-1]
-		if r.Change(c); !inLogOf(w.Slot, c.Space) {
+		r.Change(c)
+		if !inLogOf(w.Slot, c.Space) {
 			return mode, 0, slotlog.ErrFormat
 		}
 		if c.Edits() || c.Space == claimSpace && isMoving(c.Meta) { // a moving claim is compared with the plain record
 			mode = Write
 		}
-		k.Slot, k.Space, k.Hash, k.Name = w.Slot, c.Space, engine.Hash(c.Name), c.Name
+		k.Slot = w.Slot
+		k.Space = c.Space
+		k.Hash = engine.Hash(c.Name)
+		k.Name = c.Name
 		size += c.Size()
 	}
 	if !a.l.KeepsStates() {
@@ -216,7 +235,8 @@ func (a *applier) change(e *engine.Txn, p *appliedPart, c *slotlog.Change, i int
 	}
 	to.Action, to.Meta = engine.Put, c.Meta
 	to.Varies = c.Space == pageSpace || isKeys(c.Space) && typeOf(&to.Meta) != record.String
-	if to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values); !ok {
+	to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values)
+	if !ok {
 		p.result.Err = ErrDiffers
 		return false
 	}
@@ -257,7 +277,8 @@ func covers(e *engine.Txn, k engine.Key, c *slotlog.Claim) (yes, ok bool) {
 func (a *applier) count(k *engine.Key, old *engine.Entry, c *engine.Change) {
 	a.tallies = append(a.tallies, tally{})
 	s, t := a.l.store, &a.tallies[len(a.tallies)-1]
-	if a.l.changed(k, old, c); !isKeys(k.Space) {
+	a.l.changed(k, old, c)
+	if !isKeys(k.Space) {
 		return
 	}
 	if old.Found {
@@ -285,7 +306,8 @@ func (a *applier) Done(e *engine.Txn) {
 	for i := range a.parts {
 		a.parts[i].result.Pos = e.Pos
 	}
-	if a.report(); len(a.rests) == 0 {
+	a.report()
+	if len(a.rests) == 0 {
 		a.end()
 		return
 	}
@@ -395,7 +417,10 @@ func (l *Logged) records(mode engine.Mode, keys []engine.Key, decide func(*Recor
 	}
 	r := &p.records
 	r.Reset(l.plain, mode, p)
-	p.decide, p.done, r.inside, r.Origin = decide, done, true, unreported
+	p.decide = decide
+	p.done = done
+	r.inside = true
+	r.Origin = unreported
 	for _, k := range keys {
 		r.Key(k)
 	}

@@ -16,7 +16,8 @@ import (
 type damagedSlot struct{ *picky }
 
 func (d damagedSlot) Try(t *engine.Txn) bool {
-	if d.fault = nil; slices.ContainsFunc(t.Keys, func(k engine.Key) bool { return k.Slot == 3 }) {
+	d.fault = nil
+	if slices.ContainsFunc(t.Keys, func(k engine.Key) bool { return k.Slot == 3 }) {
 		d.fault = engine.ErrCorrupt
 	}
 	return d.picky.Try(t)
@@ -57,7 +58,8 @@ func TestWritesOfOneTransaction(t *testing.T) {
 				{Slot: tt.slot, Changes: append(put("a", nil), tt.changes...), To: to, Done: &got[1]},
 				{Slot: 17, Changes: put("a", nil), To: to, Done: &got[2]},
 			}
-			if l.Apply(writes...); l.garbage.Load() != 1 {
+			l.Apply(writes...)
+			if l.garbage.Load() != 1 {
 				t.Errorf("%d removed collections are counted, want 1", l.garbage.Load())
 			}
 			for i, w := range writes {

@@ -53,7 +53,8 @@ func (t *Txn) Binding(step Step) Binding { return Binding{t.eng.Mode, len(t.eng.
 func (l *Logged) Bind(t *Txn, b Binding, j *Journal) {
 	t.rebind(l.store, b)
 	t.now = max(t.now, l.store.clock.Latest())
-	if t.journal, j.l, j.blind = j, l, b.mode == MetaOnly; j.blind {
+	t.journal, j.l, j.blind = j, l, b.mode == MetaOnly
+	if j.blind {
 		t.eng.Mode = Write // edits need the old values
 	}
 }
@@ -71,14 +72,25 @@ func (t *Txn) rebind(s *Store, b Binding) {
 		}
 	}
 	t.index.clear()
-	t.store, t.order, t.journal, t.eng.Mode, t.step = s, s.ordered(), nil, b.mode, b.step
+	t.store = s
+	t.order = s.ordered()
+	t.journal = nil
+	t.eng.Mode = b.mode
+	t.step = b.step
 	t.eng.Err, t.eng.Pos, t.marked = nil, 0, t.marked[:0]
-	t.changes, t.counted, t.expired, t.frees, t.left, t.rerun, t.needsLog = 0, false, false, false, false, true, false
+	t.changes = 0
+	t.counted = false
+	t.expired = false
+	t.frees = false
+	t.left = false
+	t.rerun = true
+	t.needsLog = false
 }
 
 // Run runs a transaction after Bind. step decides, and its Done reports the end.
 func (l *Logged) Run(t *Txn, step Step) {
-	if t.step = step; l.store.Try(t) {
+	t.step = step
+	if l.store.Try(t) {
 		step.Done(t)
 	} else {
 		l.store.Start(t, step)
@@ -105,14 +117,24 @@ func (j *Journal) Tidies() bool { return j.Wrote && len(j.rests) > 0 }
 
 // begin is called at the start of Decide. It returns false if the step must not run.
 func (j *Journal) begin(t *Txn) bool {
-	j.Wrote, j.TooLarge, j.Changes, j.Unlogged, j.rests = false, false, j.Changes[:0], nil, nil
-	j.stamped, j.Waits, j.Notice, j.Undo, j.keys, j.fresh = false, false, nil, nil, len(t.eng.Keys), t.fresh[:0]
+	j.Wrote = false
+	j.TooLarge = false
+	j.Changes = j.Changes[:0]
+	j.Unlogged = nil
+	j.rests = nil
+	j.stamped = false
+	j.Waits = false
+	j.Notice = nil
+	j.Undo = nil
+	j.keys = len(t.eng.Keys)
+	j.fresh = t.fresh[:0]
 	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {
 		if !j.admit(t, i) {
 			return false
 		}
 	}
-	if t.fresh = j.fresh; j.Unlogged != nil {
+	t.fresh = j.fresh
+	if j.Unlogged != nil {
 		j.giveUp(t)
 	}
 	return j.Unlogged == nil
@@ -218,7 +240,8 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 		}
 	default:
 		old, ok := j.l.peek(e, k, claimSpace)
-		if c = claimOf(&old); !ok || !j.dropSiblings(t, k, &c, exists) {
+		c = claimOf(&old)
+		if !ok || !j.dropSiblings(t, k, &c, exists) {
 			return false
 		}
 		c.Moving = false
@@ -446,7 +469,8 @@ func (l *Logged) write(mode engine.Mode, keys []engine.Key, j *Journal, decide f
 	j.l = l
 	var decided *engine.Txn
 	l.run(mode, keys, func(e *engine.Txn) {
-		if decided, j.Wrote, j.Changes = e, false, j.Changes[:0]; decide(e) {
+		decided, j.Wrote, j.Changes = e, false, j.Changes[:0]
+		if decide(e) {
 			j.record(e)
 		}
 	}, func(pos engine.Position, err error) {

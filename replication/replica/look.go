@@ -14,7 +14,8 @@ func (t *Txn) Look(of engine.Key) (kind record.Type, data []byte, found, ok bool
 	i, v := t.find(&k), val{}
 	if i < 0 && t.unlocked { // the key must not change before the transaction ends
 		of.Name = bytes.Clone(of.Name)
-		if i, ok = t.More(of); !ok {
+		i, ok = t.More(of)
+		if !ok {
 			return 0, nil, false, false
 		}
 	}

@@ -18,7 +18,8 @@ func TestLook(t *testing.T) {
 		var x Txn
 		x.Reset(b.Store, Write, b.ms, txnStep(step))
 		x.Key(key(0))
-		if b.Do(&x); x.Err() != nil || x.Len() > 1 && x.Changes() < keys {
+		b.Do(&x)
+		if x.Err() != nil || x.Len() > 1 && x.Changes() < keys {
 			t.Fatalf("%d keys, error %v", x.Len(), x.Err())
 		}
 	}

@@ -79,10 +79,12 @@ func decodeMeta(m *engine.Meta) (shown int64, siblings, long bool) {
 	if hashOf(m) == 0 {
 		return shown, false, false
 	}
-	if siblings = shown^shown<<1 < 0; siblings {
+	siblings = shown^shown<<1 < 0
+	if siblings {
 		shown ^= siblingsBit
 	}
-	if long = shown^shown<<2 < 0 && shown != -siblingsBit && shown != siblingsBit-1; long {
+	long = shown^shown<<2 < 0 && shown != -siblingsBit && shown != siblingsBit-1
+	if long {
 		shown ^= longBit
 	}
 	return shown, siblings, long
@@ -189,7 +191,8 @@ func (s *Store) stateOf(k *engine.Key, m *engine.Meta) (f entryState) {
 // setState is stateOf without a copy.
 func (s *Store) setState(f *entryState, k *engine.Key, m *engine.Meta) {
 	f.shown, f.siblings, f.long = decodeMeta(m)
-	if f.part = 0; s.replicated {
+	f.part = 0
+	if s.replicated {
 		f.part = partOf(k, hashOf(m))
 	}
 }

@@ -75,7 +75,8 @@ func TestMoreWithOtherKeys(t *testing.T) {
 		x.More(KeyOf([]byte("b"))) // its shard is not locked in the first run
 	}))
 	x.Key(KeyOf([]byte("a")))
-	if b.Do(&x); runs != 2 {
+	b.Do(&x)
+	if runs != 2 {
 		t.Errorf("the step has run %d times", runs)
 	}
 	b.end()

@@ -115,7 +115,8 @@ func (s *Store) Swap(a, b uint8) (engine.Position, error) {
 	defer s.swapping.Unlock()
 	w := orderWriter{s.ordered().swapped(a, b), make(chan struct{})}
 	t := engine.Txn{Keys: []engine.Key{orderKey()}, Mode: engine.MetaOnly, Step: &w}
-	if s.do(&t, w.ended); t.Err != nil {
+	s.do(&t, w.ended)
+	if t.Err != nil {
 		return 0, t.Err
 	}
 	// After a crash, the databases must not be in their former order if changes by the new one are

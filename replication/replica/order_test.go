@@ -24,7 +24,8 @@ func contents(t testing.TB, s *replica.Store, c *clock, d uint8) map[string]stri
 	_, err := s.Scan(replica.Database(d), 0, 1000, c.now(), true, func(name []byte, _ record.Type) {
 		x.Key(replica.KeyIn(d, []byte(string(name))))
 	})
-	if s.Do(&x); err != nil || x.Err() != nil {
+	s.Do(&x)
+	if err != nil || x.Err() != nil {
 		t.Fatal(err, x.Err())
 	}
 	return all
@@ -56,7 +57,8 @@ func TestSwapBeforeDecision(t *testing.T) {
 					return
 				}
 				x.Set(i, []byte("in 3"), 0)
-				if runs++; long && runs <= 2 {
+				runs++
+				if long && runs <= 2 {
 					swap() // the transaction finds out when it stores its changes
 				}
 			}))
@@ -68,7 +70,8 @@ func TestSwapBeforeDecision(t *testing.T) {
 				want[d][name] = fmt.Sprint("in ", d)
 			}
 			swap()
-			if s.Do(&x); x.Err() != nil {
+			s.Do(&x)
+			if x.Err() != nil {
 				t.Fatal(x.Err())
 			}
 			for d, want := range want {

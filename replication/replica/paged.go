@@ -35,7 +35,10 @@ func (id pageID) setKey(k *engine.Key, b []byte) []byte {
 	from := len(b)
 	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.name), id.page)
 	name := b[from:len(b):len(b)]
-	k.Slot, k.Space, k.Hash, k.Name = uint16(id.name&slotMask), pageSpace, engine.Hash(name), name
+	k.Slot = uint16(id.name & slotMask)
+	k.Space = pageSpace
+	k.Hash = engine.Hash(name)
+	k.Name = name
 	return b
 }
 
@@ -194,13 +197,15 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 			return false
 		}
 		c := &e.New[n]
-		if c.Action, c.Body, c.Varies = engine.Put, p.b, true; p.b == nil {
+		c.Action, c.Body, c.Varies = engine.Put, p.b, true
+		if p.b == nil {
 			c.Action = engine.Delete
 		}
 	}
 	removed, ok := t.removedPages(e)
 	for name, next := range removed {
-		if ok = ok && also(e, garbageKey(name), noteOf(name, next)); ok {
+		ok = ok && also(e, garbageKey(name), noteOf(name, next))
+		if ok {
 			t.frees = true
 		}
 	}

@@ -38,7 +38,8 @@ func (s pagedStore) do(mode engine.Mode, step stepFunc, keys ...string) {
 	for _, k := range keys {
 		x.Key(KeyOf([]byte(k)))
 	}
-	if s.Do(&x); x.Err() != nil {
+	s.Do(&x)
+	if x.Err() != nil {
 		s.Fatal(x.Err())
 	}
 }
@@ -178,7 +179,8 @@ func TestPagesLeaveLittleGarbage(t *testing.T) {
 	add := func() {
 		x.Reset(s, Write, s.clock.Milli(), step)
 		x.Key(KeyOf(key))
-		if s.Do(&x); x.Err() != nil {
+		s.Do(&x)
+		if x.Err() != nil {
 			t.Fatal(x.Err())
 		}
 		n += batch

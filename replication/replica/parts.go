@@ -39,7 +39,10 @@ func (t *Txn) Edit(i, at int, part []byte) bool {
 	if end := at + len(part); p.room == 0 || end > p.room || end-len(t.vals[i].data) >= engine.Large {
 		return false
 	}
-	p.edited, p.at, p.part, t.vals[i].changed = true, at, part, true
+	p.edited = true
+	p.at = at
+	p.part = part
+	t.vals[i].changed = true
 	return true
 }
 

@@ -40,7 +40,8 @@ func (s *Store) randomRegion(slots *SlotSet) (last region, ok bool) {
 		if here > 0 {
 			last, ok = r, true // keys may have been removed since they were counted
 		}
-		if n -= here; n < 0 {
+		n -= here
+		if n < 0 {
 			break
 		}
 	}

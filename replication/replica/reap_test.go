@@ -108,7 +108,8 @@ func TestDeadPages(t *testing.T) {
 			key := fmt.Sprintf("{a}%d", i)
 			var w record.Versioned
 			dot := b.dot(1, &w)
-			if want[key] = rapid.Bool().Draw(t, "dead"); want[key] {
+			want[key] = rapid.Bool().Draw(t, "dead")
+			if want[key] {
 				b.put(key, w.Delete(dot))
 			} else {
 				delete(want, key)

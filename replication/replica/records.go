@@ -69,8 +69,15 @@ func (r *Records) Reset(s *Store, mode engine.Mode, step RecordStep) {
 		r.bytes = nil
 	}
 	r.reset(s, mode, r)
-	r.step, r.mode, r.inside, r.found, r.recs = step, mode, false, r.found[:0], r.recs[:0]
-	r.unhashed, r.stale, r.salvage, r.tries = false, false, nil, 0
+	r.step = step
+	r.mode = mode
+	r.inside = false
+	r.found = r.found[:0]
+	r.recs = r.recs[:0]
+	r.unhashed = false
+	r.stale = false
+	r.salvage = nil
+	r.tries = 0
 }
 
 // Trim releases the memory of values after the end of the transaction. Its results and keys remain.

@@ -125,13 +125,16 @@ func (r *Records) nextStep() nextStep {
 
 // Decide implements engine.Step. It calls the step, and converts the resulting records to entries.
 func (r *Records) Decide(e *engine.Txn) {
-	if r.moved = r.outdated(); r.moved {
+	r.moved = r.outdated()
+	if r.moved {
 		return
 	}
-	if r.stale = r.salvage != nil && r.salvage.stale(); r.stale {
+	r.stale = r.salvage != nil && r.salvage.stale()
+	if r.stale {
 		return
 	}
-	if r.unhashed = e.Mode == MetaOnly && r.salvage == nil && unhashed(e.Old); r.unhashed {
+	r.unhashed = e.Mode == MetaOnly && r.salvage == nil && unhashed(e.Old)
+	if r.unhashed {
 		return
 	}
 	n := len(e.Keys)
@@ -148,7 +151,8 @@ func (r *Records) Decide(e *engine.Txn) {
 		}
 		if l := r.store.logged; l != nil && !r.inside {
 			var ok bool
-			if x.logged, ok = l.holds(e, &e.Keys[i]); !ok {
+			x.logged, ok = l.holds(e, &e.Keys[i])
+			if !ok {
 				return
 			}
 		}
@@ -191,7 +195,8 @@ func (r *Records) save(i int, old *engine.Entry, c *engine.Change) {
 		}
 	}
 	was, is := old.Found && x.before.shown >= 0, x.action == engine.Put && x.after.shown >= 0
-	if x.differs = was != is || x.action == engine.Put && x.before != x.after; is && !was {
+	x.differs = was != is || x.action == engine.Put && x.before != x.after
+	if is && !was {
 		c.Use = s.policy.Load().Fresh(r.now)
 	}
 	s.countersOf(k).changed.Add(1) // must precede entryChanged: see filler.next

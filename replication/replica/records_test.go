@@ -83,7 +83,8 @@ func drawWrite(t *rapid.T, b *harness, held model, names []string) {
 			var old *record.Versioned
 			if mode == Write {
 				var err error
-				if old, err = r.Versioned(i); err != nil || !sameRecord(old, &was, b.ms) {
+				old, err = r.Versioned(i)
+				if err != nil || !sameRecord(old, &was, b.ms) {
 					t.Fatalf("%q is %+v in its turn (error %v), want %+v", key, old, err, was)
 				}
 			} else {
@@ -160,7 +161,8 @@ func TestRecordsKeys(t *testing.T) {
 				}
 			}
 		}
-		if b.DoRecords(&r); r.Len() != n || r.Err() != nil {
+		b.DoRecords(&r)
+		if r.Len() != n || r.Err() != nil {
 			t.Errorf("%d keys of %d, %v", r.Len(), n, r.Err())
 		}
 	}
@@ -307,7 +309,8 @@ func TestReplicatedOverStandalone(t *testing.T) {
 		for _, mode := range []engine.Mode{Read, Write, MetaOnly} {
 			calls := 0
 			if err := b.records(mode, func(r *Records) {
-				if calls++; r.Hash(0) != w.Vector.Hash() {
+				calls++
+				if r.Hash(0) != w.Vector.Hash() {
 					t.Errorf("mode %d: the hash is %x", mode, r.Hash(0))
 				}
 			}, "a"); err != nil || calls != 1 {

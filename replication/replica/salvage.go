@@ -79,7 +79,8 @@ func (v *salvage) try() bool {
 		if !v.of.store.eng.Try(&v.txn) {
 			return false
 		}
-		if v.of.eng.Err = v.read(); v.of.eng.Err != nil || !v.next() {
+		v.of.eng.Err = v.read()
+		if v.of.eng.Err != nil || !v.next() {
 			return true
 		}
 	}

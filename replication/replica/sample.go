@@ -86,11 +86,15 @@ func (x *Sampler) total(volatile bool, now int64, other *Sampler) int64 {
 }
 
 func (x *Sampler) sample(n int, total, now int64, visit Sampled) {
-	x.now, x.missing, x.passed, x.visit = now, n, 0, visit
+	x.now = now
+	x.missing = n
+	x.passed = 0
+	x.visit = visit
 	for empty := 0; x.missing > 0 && x.passed < mostPassed; x.draws-- {
 		at, before := rand.Int64N(total), x.missing
 		x.draw(region(sort.Search(regions, func(r int) bool { return x.ends[r] > at })))
-		if empty += int(one(x.missing == before)); empty == mostEmpty {
+		empty += int(one(x.missing == before))
+		if empty == mostEmpty {
 			x.draws = 0
 			break
 		}

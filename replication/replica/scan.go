@@ -95,7 +95,8 @@ func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
 			end = probe.prefix
 		}
 	}
-	if v.end = end; !v.hard {
+	v.end = end
+	if !v.hard {
 		v.count = math.MaxInt
 	}
 	for _, part := range parts {
@@ -106,7 +107,10 @@ func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
 			return err
 		}
 	}
-	v.count, v.end, v.prefix, v.more = count, 0, end, end != 0
+	v.count = count
+	v.end = 0
+	v.prefix = end
+	v.more = end != 0
 	return nil
 }
 
@@ -117,9 +121,13 @@ func (s *Store) visit(r region, from uint64, v *visitor, wait bool) error {
 		return ErrSealed
 	}
 	for {
-		v.prefix, v.more, v.passed, v.paused = from>>hashShift, false, 0, false
+		v.prefix = from >> hashShift
+		v.more = false
+		v.passed = 0
+		v.paused = false
 		scan := s.scanOf(r, from, v)
-		if s.scan(&scan, wait); scan.Err != nil || !v.paused {
+		s.scan(&scan, wait)
+		if scan.Err != nil || !v.paused {
 			return scan.Err
 		}
 		from = v.prefix << hashShift
@@ -209,7 +217,8 @@ func (s *Store) pages(r region, p *pager, visit engine.Visitor, wait bool, after
 	for p.next, p.more = 0, true; p.more; {
 		p.seen, p.more = 0, false
 		scan := s.scanOf(r, p.next, visit)
-		if s.scan(&scan, wait); scan.Err != nil {
+		s.scan(&scan, wait)
+		if scan.Err != nil {
 			return scan.Err
 		}
 		if err := after(); err != nil {

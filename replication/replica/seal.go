@@ -70,7 +70,8 @@ func (e *emptier) remove() error {
 	for _, k := range e.keys {
 		e.recs.Key(k)
 	}
-	if e.keys = e.keys[:0]; e.recs.Len() > 0 {
+	e.keys = e.keys[:0]
+	if e.recs.Len() > 0 {
 		e.store.DoRecords(&e.recs)
 	}
 	return e.recs.Err()

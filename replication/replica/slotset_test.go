@@ -55,7 +55,8 @@ func TestSlotSets(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
-			if from = next; from == 0 {
+			from = next
+			if from == 0 {
 				break
 			}
 		}

@@ -152,7 +152,8 @@ func Open(o Options) *Store {
 	s.cache, _ = o.Engine.(engine.Cache)
 	s.opened = time.Now().UnixMilli()
 	s.SetPolicy(eviction.Policy{})
-	if s.random = o.Random; s.random == nil {
+	s.random = o.Random
+	if s.random == nil {
 		s.random = rand.Uint64
 	}
 	s.garbage.Store(true)
@@ -183,7 +184,8 @@ func (s *Store) Close() error {
 
 // both calls f with this store, and with that of its logged values if there is one.
 func (s *Store) both(f func(*Store)) {
-	if f(s); s.logged != nil {
+	f(s)
+	if s.logged != nil {
 		f(s.logged.store)
 	}
 }
@@ -225,7 +227,8 @@ func (s *Store) Prefetch(keys []engine.Key, mode engine.Mode) {
 	if s.replicated && mode != Read {
 		s.prefetchCounters(keys)
 	}
-	if s.eng.Prefetch(keys, mode); s.logged != nil {
+	s.eng.Prefetch(keys, mode)
+	if s.logged != nil {
 		s.logged.prefetchPlain(keys)
 	}
 }

@@ -175,7 +175,10 @@ func TestAgainstMap(t *testing.T) {
 	})
 }
 
-func contains[V any](m map[string]V, k string) bool { _, ok := m[k]; return ok }
+func contains[V any](m map[string]V, k string) bool {
+	_, ok := m[k]
+	return ok
+}
 
 func TestVersions(t *testing.T) {
 	s, c := open(t)

@@ -80,7 +80,8 @@ func (w *sweeper) timedRound(until time.Time) {
 		cut = time.Now().After(until)
 		return cut
 	})
-	if w.store.sweepTime.Add(int64(time.Since(began))); cut {
+	w.store.sweepTime.Add(int64(time.Since(began)))
+	if cut {
 		w.store.sweepsCut.Add(1)
 	}
 }

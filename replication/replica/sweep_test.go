@@ -45,7 +45,8 @@ func TestAManualStoreSweepsWhenItIsTold(t *testing.T) {
 		r.Put(0, &w)
 	}))
 	r.Key(KeyOf([]byte("k")))
-	if s.DoRecords(&r); r.Err() != nil {
+	s.DoRecords(&r)
+	if r.Err() != nil {
 		t.Fatal(r.Err())
 	}
 	cut := func() (cut bool) {
@@ -57,14 +58,16 @@ func TestAManualStoreSweepsWhenItIsTold(t *testing.T) {
 		s.DoRecords(&r)
 		return cut
 	}
-	if s.Sweep(); cut() {
+	s.Sweep()
+	if cut() {
 		t.Fatal("a value that has not expired lost its bytes")
 	}
 	now += 10 + cutAfter
 	if cut() {
 		t.Fatal("the store swept although Sweep was not called")
 	}
-	if s.Sweep(); !cut() {
+	s.Sweep()
+	if !cut() {
 		t.Fatal("an expired value kept its bytes")
 	}
 }

@@ -54,9 +54,16 @@ func (t *transaction) reset(s *Store, mode engine.Mode, step engine.Step) {
 	if t.eng.Keys == nil {
 		t.eng.Keys, t.eng.Old, t.eng.New = t.one.key[:], t.one.old[:], t.one.new[:]
 	}
-	t.store, t.counted, t.marked, t.order = s, false, t.marked[:0], s.ordered()
+	t.store = s
+	t.counted = false
+	t.marked = t.marked[:0]
+	t.order = s.ordered()
 	t.eng.Keys, t.eng.Mode, t.eng.Step = t.eng.Keys[:0], mode, step
-	t.eng.Err, t.eng.Pos, t.moved, t.eng.Touch, t.Origin = nil, 0, false, nil, 0
+	t.eng.Err = nil
+	t.eng.Pos = 0
+	t.moved = false
+	t.eng.Touch = nil
+	t.Origin = 0
 	t.index.clear()
 }
 
@@ -80,7 +87,10 @@ func (t *transaction) Key(k engine.Key) int {
 	}
 	t.eng.Keys = append(t.eng.Keys, engine.Key{})
 	to := &t.eng.Keys[n] // copying the fields is faster than copying what was just built
-	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
+	to.Slot = k.Slot
+	to.Space = k.Space
+	to.Hash = k.Hash
+	to.Name = k.Name
 	t.added(n)
 	return n
 }
@@ -153,7 +163,8 @@ func (s *Store) count(k *engine.Key, t *tally, now int64) {
 	if t.before != t.after {
 		s.entryChanged(k, t.before, t.after)
 	}
-	if t.expired = t.before.shown > 0 && t.before.shown <= now; t.expired {
+	t.expired = t.before.shown > 0 && t.before.shown <= now
+	if t.expired {
 		s.expired.Add(1)
 	}
 }

@@ -52,7 +52,10 @@ func (p Part) Next() uint64 {
 }
 
 // ends reports whether a hash is after the part.
-func (p Part) ends(hash uint64) bool { next := p.Next(); return next != 0 && hash >= next }
+func (p Part) ends(hash uint64) bool {
+	next := p.Next()
+	return next != 0 && hash >= next
+}
 
 // tree stores the digests of a slot's parts. Each write updates them.
 //

@@ -24,7 +24,10 @@ func growSome(t *rapid.T, s *Store, g **grower) {
 	}
 	(*g).rest, (*g).page = 0, rapid.IntRange(1, 3).Draw(t, "page")
 	left := rapid.IntRange(0, 12).Draw(t, "pages")
-	(*g).round(func() bool { left--; return left < 0 })
+	(*g).round(func() bool {
+		left--
+		return left < 0
+	})
 }
 
 // checkParts compares the digests of a slot's parts with the model, both the stored ones and those
@@ -79,7 +82,10 @@ func (w model) checkParts(t rapid.TB, s *Store, slot uint16) {
 func below(s *Store, slot uint16, p Part, most int) (sums [Fan]uint64, looked int, ok bool, err error) {
 	ended := make(chan struct{})
 	s.StartBelow(slot, p, most, func(b Below, e error) {
-		sums, looked, ok, err = b.Sums, b.Looked, b.Versioned, e
+		sums = b.Sums
+		looked = b.Looked
+		ok = b.Versioned
+		err = e
 		close(ended)
 	})
 	<-ended
@@ -208,7 +214,8 @@ func changeSome(t *rapid.T, s *Store, names []string, f func(r *Records, i int, 
 	for _, name := range names {
 		r.Key(KeyOf([]byte(name)))
 	}
-	if s.DoRecords(&r); r.Err() != nil {
+	s.DoRecords(&r)
+	if r.Err() != nil {
 		t.Fatal(r.Err())
 	}
 }

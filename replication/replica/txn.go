@@ -85,15 +85,25 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 		*t = Txn{}
 	}
 	if t.vals == nil {
-		t.vals, t.heads, t.keyUses, t.arena = t.first.val[:0], t.first.head[:0], t.first.use[:0], t.first.arena[:0]
+		t.vals = t.first.val[:0]
+		t.heads = t.first.head[:0]
+		t.keyUses = t.first.use[:0]
+		t.arena = t.first.arena[:0]
 	}
 	if cap(t.arena) > keepArena {
 		t.arena = nil
 	}
 	t.reset(s, mode, t)
 	t.step, t.now, t.stage = step, now, plain
-	t.arena, t.scratch, t.expired, t.changes, t.rerun = t.arena[:0], 0, false, 0, false
-	t.frees, t.swapped, t.untouched, t.journal = false, false, false, nil
+	t.arena = t.arena[:0]
+	t.scratch = 0
+	t.expired = false
+	t.changes = 0
+	t.rerun = false
+	t.frees = false
+	t.swapped = false
+	t.untouched = false
+	t.journal = nil
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.parts = parts{} // an assignment of several values would copy it
 	t.resetCollections()
@@ -108,7 +118,10 @@ func (t *Txn) ResetFor(k *engine.Key, s *Store, mode engine.Mode, now int64, ste
 	}
 	t.eng.Keys = append(t.eng.Keys, engine.Key{})
 	to := &t.eng.Keys[0]
-	to.Slot, to.Space, to.Hash, to.Name = k.Slot, k.Space, k.Hash, k.Name
+	to.Slot = k.Slot
+	to.Space = k.Space
+	to.Hash = k.Hash
+	to.Name = k.Name
 }
 
 // resetRemoval prepares the transaction for removing entries that a scan or another transaction has
@@ -127,7 +140,8 @@ func (t *Txn) More(k engine.Key) (i int, ok bool) {
 	if i := t.find(&k); i >= 0 {
 		return i, true
 	}
-	if i, ok = t.eng.More(k); !ok {
+	i, ok = t.eng.More(k)
+	if !ok {
 		return 0, false
 	}
 	t.added(i)
@@ -195,7 +209,11 @@ func (t *Txn) SetAs(kind record.Type, i int, data []byte, expireAt int64) {
 		return
 	}
 	v := &t.vals[i]
-	v.kind, v.data, v.found, v.changed, v.expireAt = kind, data, true, true, expireAt
+	v.kind = kind
+	v.data = data
+	v.found = true
+	v.changed = true
+	v.expireAt = expireAt
 }
 
 // SetExpiry changes when the value of key i expires. A time in the past deletes the key.
@@ -206,13 +224,18 @@ func (t *Txn) SetExpiry(i int, expireAt int64) {
 // Delete deletes key i.
 func (t *Txn) Delete(i int) {
 	v := &t.vals[i]
-	v.kind, v.data, v.found, v.changed, v.expireAt = record.String, nil, false, true, 0
+	v.kind = record.String
+	v.data = nil
+	v.found = false
+	v.changed = true
+	v.expireAt = 0
 }
 
 // Collections lends collections that are used in Decide.
 func (t *Txn) Collections() *collection.Pool {
 	if t.lent == nil {
-		if t.lent = workspaces.Get().(*workspace); len(t.pages.all) == 0 {
+		t.lent = workspaces.Get().(*workspace)
+		if len(t.pages.all) == 0 {
 			t.pages = t.lent.pages
 		}
 	}

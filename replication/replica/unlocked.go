@@ -130,7 +130,10 @@ func (s *Store) runUnlocked(t *Txn) {
 // meanwhile.
 func (s *Store) decideUnlocked(t *Txn) bool {
 	from := source{store: s}
-	t.arena, t.scratch, t.expired, t.eng.Source = t.arena[:0], 0, false, &from
+	t.arena = t.arena[:0]
+	t.scratch = 0
+	t.expired = false
+	t.eng.Source = &from
 	old, err := s.read(t.eng.Keys)
 	if err == nil {
 		copy(t.eng.Old, old)
@@ -194,7 +197,8 @@ type committer struct {
 
 // Decide implements engine.Step.
 func (c *committer) Decide(x *engine.Txn) {
-	if c.conflict = c.t.outdated(); c.conflict {
+	c.conflict = c.t.outdated()
+	if c.conflict {
 		return
 	}
 	for i := range x.Old {

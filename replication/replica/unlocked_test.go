@@ -35,8 +35,11 @@ func add(x *replica.Txn, i int) {
 // has only read the key, or has asked for it late.
 func TestLongConflict(t *testing.T) {
 	for name, uses := range map[string]func(x *replica.Txn) (ok bool){
-		"writes": func(x *replica.Txn) bool { add(x, 0); return true },
-		"reads":  func(x *replica.Txn) bool { return true },
+		"writes": func(x *replica.Txn) bool {
+			add(x, 0)
+			return true
+		},
+		"reads": func(x *replica.Txn) bool { return true },
 		"more": func(x *replica.Txn) bool {
 			_, ok := x.More(replica.KeyOf([]byte("later")))
 			return ok
@@ -51,7 +54,8 @@ func TestLongConflict(t *testing.T) {
 					t.Error("a long transaction does not get a key")
 					return
 				}
-				if runs++; runs <= 3 { // from the third run on, it excludes other long ones
+				runs++
+				if runs <= 3 { // from the third run on, it excludes other long ones
 					set(s, c, changed, strconv.Itoa(10*runs), 0)
 				}
 				add(x, 1)
@@ -86,7 +90,8 @@ func TestLongGivesUp(t *testing.T) {
 	}))
 	x.Key(replica.KeyOf([]byte("k")))
 	x.Key(replica.KeyOf([]byte("new")))
-	if s.Do(&x); !errors.Is(x.Err(), replica.ErrConflict) || x.Changes() != 0 {
+	s.Do(&x)
+	if !errors.Is(x.Err(), replica.ErrConflict) || x.Changes() != 0 {
 		t.Errorf("after %d runs there are %d changes, error %v", runs, x.Changes(), x.Err())
 	}
 	if v, _ := get(s, c, "k"); v != strconv.Itoa(runs) || s.Keys() != 1 {
@@ -110,7 +115,8 @@ func TestLongRejected(t *testing.T) {
 		}))
 		x.Key(replica.KeyOf([]byte("k")))
 		x.Key(replica.KeyOf([]byte("new")))
-		if s.Do(&x); !errors.Is(x.Err(), engine.ErrDiskFull) || x.Changes() != 0 {
+		s.Do(&x)
+		if !errors.Is(x.Err(), engine.ErrDiskFull) || x.Changes() != 0 {
 			t.Errorf("%d changes, error %v", x.Changes(), x.Err())
 		}
 		expiring, _ := s.Expiring(nil)

@@ -28,7 +28,8 @@ func (s *Store) UseOf(k engine.Key) (u eviction.Use, ok bool) {
 		return u, false
 	}
 	if s.logged != nil {
-		if u, ok = s.logged.store.UseOf(k); ok {
+		u, ok = s.logged.store.UseOf(k)
+		if ok {
 			return u, true
 		}
 	}
@@ -46,7 +47,8 @@ func (t *Txn) NoteUse(touch bool) {
 // TouchOnly is NoteUse if UseOf will not be called. In a replicated store, the keys count as used only after TouchNow, or
 // after a transaction of Records with TouchFor.
 func (t *Txn) TouchOnly(touch bool) {
-	if t.eng.Touch = nil; touch {
+	t.eng.Touch = nil
+	if touch {
 		t.eng.Touch = (*txnToucher)(t)
 	}
 	t.untouched = t.store.replicated && t.store.cache != nil

@@ -83,7 +83,8 @@ func (v *verifier) round(until time.Time) {
 		}
 		done, err := v.store.CheckDigests(v.slot)
 		if done && err != nil {
-			if v.bad++; v.bad >= verifyLooks {
+			v.bad++
+			if v.bad >= verifyLooks {
 				panic(err)
 			}
 			return // check again at the next tick

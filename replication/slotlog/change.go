@@ -142,11 +142,15 @@ func commonEnd(a, b []byte) int {
 func (r *Reader) Change(c *Change) {
 	kind := r.Below(withMeta + changeKinds)
 	hasMeta := kind&withMeta != 0
-	if kind &^= withMeta; kind == changeKinds || kind == removal && hasMeta {
+	kind &^= withMeta
+	if kind == changeKinds || kind == removal && hasMeta {
 		r.fail()
 	}
 	*c = Change{} // then set each field, because a literal would be built elsewhere and copied
-	c.Space, c.Name, c.Removes, c.edits = uint8(r.Below(128)), r.Bytes(), kind == removal, kind == edit
+	c.Space = uint8(r.Below(128))
+	c.Name = r.Bytes()
+	c.Removes = kind == removal
+	c.edits = kind == edit
 	if c.Removes {
 		return
 	}

@@ -61,7 +61,8 @@ func TestMessages(t *testing.T) {
 		got := Answer{State: State{Promised: 8}, Body: []byte("of the previous answer")}
 		reader := NewReader(a.Append(nil))
 		reader.Answer(&got)
-		if got.Body = append([]byte{}, got.Body...); reader.End() != nil || !reflect.DeepEqual(got, a) {
+		got.Body = append([]byte{}, got.Body...)
+		if reader.End() != nil || !reflect.DeepEqual(got, a) {
 			t.Fatalf("%+v became %+v, %v", a, got, reader.End())
 		}
 		if got.Lost != state.Lost || (a.Status != Accepted || r.Kind == Promise) && got.State != state {

@@ -49,7 +49,8 @@ func (r *Request) follows() bool {
 func (r *Request) Append(b []byte) []byte {
 	b = binary.AppendUvarint(append(b, byte(r.Kind)), uint64(r.Slot))
 	follows := r.follows()
-	if b = appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole, follows); follows {
+	b = appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole, follows)
+	if follows {
 		b = binary.AppendUvarint(b, r.Before.N)
 	} else {
 		b = appendVersion(appendVersion(binary.AppendUvarint(b, r.Number), r.Before), r.Version)
@@ -64,7 +65,8 @@ func (r *Request) MaxSize() int { return 11*binary.MaxVarintLen64 + len(r.Body) 
 func (r *Reader) Request(to *Request) {
 	to.Kind, to.Slot, to.Term = Kind(r.Below(int(kinds))), uint16(r.Below(ring.Slots)), Term(r.Number())
 	var follows bool
-	if r.flags(&to.Whole, &follows); follows {
+	r.flags(&to.Whole, &follows)
+	if follows {
 		n := r.Number()
 		to.Number, to.Before, to.Version = 0, Version{to.Term, n}, Version{to.Term, n + 1}
 	} else {
@@ -104,7 +106,8 @@ func (a *Answer) Time() record.HLC {
 // Append appends the encoding of a: the status, the flags, and the state and the body unless both are empty.
 func (a *Answer) Append(b []byte) []byte {
 	more := a.State != State{} || len(a.Body) > 0
-	if b = appendFlags(append(b, byte(a.Status)), a.Covered, a.Current, more); !more {
+	b = appendFlags(append(b, byte(a.Status)), a.Covered, a.Current, more)
+	if !more {
 		return b
 	}
 	return AppendBytes(a.State.Append(b), a.Body)
@@ -114,7 +117,8 @@ func (a *Answer) Append(b []byte) []byte {
 func (r *Reader) Answer(to *Answer) {
 	var more bool
 	to.Status = Status(r.Below(int(Failed) + 1))
-	if r.flags(&to.Covered, &to.Current, &more); more {
+	r.flags(&to.Covered, &to.Current, &more)
+	if more {
 		to.State, to.Body = r.State(), r.Bytes()
 	} else {
 		to.State, to.Body = State{}, nil

@@ -124,7 +124,8 @@ func (w *world) elect(n *node, all bool) {
 			}
 		}
 		w.ask(x, r, promise, func(status Status, s State) {
-			if n.highest = max(n.highest, s.Promised); status != Accepted {
+			n.highest = max(n.highest, s.Promised)
+			if status != Accepted {
 				return
 			}
 			if w.mistake == anybodyLeads {
@@ -138,7 +139,10 @@ func (w *world) elect(n *node, all bool) {
 				return
 			}
 			ended, n.lead = true, &lead{term: term, whole: voters.Whole(&o), owners: o}
-			n.Promised, n.asked, n.Incomplete, n.Lost = term, term, false, n.Lost && !n.lead.whole
+			n.Promised = term
+			n.asked = term
+			n.Incomplete = false
+			n.Lost = n.Lost && !n.lead.whole
 			n.history = n.history.Add(n.Version)
 			w.write(n)
 		})
@@ -158,7 +162,8 @@ func (w *world) write(n *node) {
 			case status == Behind:
 				w.copyTo(n, x)
 			case status == Accepted:
-				if voters = append(voters, Voter{x.ID, s}); l.owners.Enough(voters.votes(anybody)) {
+				voters = append(voters, Voter{x.ID, s})
+				if l.owners.Enough(voters.votes(anybody)) {
 					w.commit(log, history)
 				}
 			}
@@ -210,7 +215,11 @@ func (w *world) commit(log []Version, h History) {
 }
 
 func (w *world) restart(n *node, wipe bool) {
-	n.asked, n.highest, n.copy, n.lead, n.life = 0, 0, 0, nil, n.life+1
+	n.asked = 0
+	n.highest = 0
+	n.copy = 0
+	n.lead = nil
+	n.life = n.life + 1
 	if w.mistake == forgetPromise {
 		n.Promised = n.Version.Term
 	}
@@ -228,13 +237,15 @@ func (w *world) decide() {
 	}
 	var all Voters
 	for _, n := range w.nodes {
-		if all = append(all, n.Voter); n.decision < 2 {
+		all = append(all, n.Voter)
+		if n.decision < 2 {
 			return
 		}
 	}
 	o := w.ownersAt(2)
 	for i := len(all) - w.owners; i < len(all) && w.mistake != oneRing && w.mistake != noWaitForOwners; i++ {
-		if all[0], all[i] = all[i], all[0]; !all.Survey(&o, 2).Arrived {
+		all[0], all[i] = all[i], all[0]
+		if !all.Survey(&o, 2).Arrived {
 			return
 		}
 	}
@@ -268,7 +279,8 @@ func schedule(seed uint64, t trouble, m mistake) *world {
 		case len(w.messages) > 0:
 			i := min(w.IntN(len(w.messages)), w.IntN(len(w.messages)))
 			deliver := w.messages[i]
-			if w.messages = slices.Delete(w.messages, i, i+1); w.IntN(12) > 0 {
+			w.messages = slices.Delete(w.messages, i, i+1)
+			if w.IntN(12) > 0 {
 				deliver()
 			}
 		}
@@ -294,7 +306,8 @@ func TestSchedules(t *testing.T) {
 			}
 			writes, changed = writes+len(w.committed), changed+int(w.decision/3)
 		}
-		if t.Logf("%+v: %d writes, %d changes", x, writes, changed); writes < 3*int(seeds) || x.change && changed < int(seeds)/20 {
+		t.Logf("%+v: %d writes, %d changes", x, writes, changed)
+		if writes < 3*int(seeds) || x.change && changed < int(seeds)/20 {
 			t.Errorf("%+v: too little has happened", x)
 		}
 	}

@@ -25,7 +25,8 @@ func TestCalls(t *testing.T) {
 		var got []int
 		for c.Open() > 0 {
 			second := c.Next()
-			if got = append(got, second); r.Now() != time.Duration(second)*time.Second {
+			got = append(got, second)
+			if r.Now() != time.Duration(second)*time.Second {
 				t.Errorf("result %d arrived after %v", second, r.Now())
 			}
 			if second == 1 {
@@ -59,7 +60,8 @@ func TestCallsRest(t *testing.T) {
 				t.Error("two results at a time")
 			}
 			busy = true
-			if got = append(got, second); second == 2 {
+			got = append(got, second)
+			if second == 2 {
 				endsAt(4)
 				c.Start(func(done func(int)) { done(5) })
 			}
