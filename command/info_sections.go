@@ -24,9 +24,11 @@ func (w *infoWriter) server() {
 	up := w.now.Sub(s.started)
 	exe, _ := os.Executable()
 	w.Metric("rldb_build_info", "Always 1; the labels say what runs.", 1, "version", s.opt.Version,
-		"redis_version", s.Settings().RedisVersion, "engine", s.opt.Engine, "go_version", runtime.Version())
+		"redis_version", s.Settings().RedisVersion, "engine", s.opt.Engine, "go_version", runtime.Version(),
+		"commit", s.opt.Commit)
 	w.Field("redis_version", s.Settings().RedisVersion)
 	w.Field("rldb_version", s.opt.Version)
+	w.Field("rldb_commit", s.opt.Commit)
 	w.Field("rldb_engine", s.opt.Engine)
 	w.Field("redis_git_sha1", "00000000")
 	w.Field("redis_git_dirty", 0)

@@ -70,6 +70,7 @@ type Options struct {
 	Settings Settings
 	Engine   string // name of the engine, for INFO
 	Version  string // version of rldb
+	Commit   string // commit that rldb was built from; "" if it is unknown
 	Port     func() int
 	File     string // path of the config file, or ""
 	Log      *slog.Logger
