@@ -66,6 +66,17 @@ func collect(into map[string]bool, pattern *regexp.Regexp, text []byte) {
 	}
 }
 
+// pages returns the README, the changelog and all pages under docs.
+func (n *names) pages() []string {
+	pages := []string{"README.md", "CHANGELOG.md"}
+	for _, file := range n.files {
+		if strings.HasPrefix(file, "docs/") && strings.HasSuffix(file, ".md") {
+			pages = append(pages, file)
+		}
+	}
+	return pages
+}
+
 // hasFigure reports whether INFO or a metric has a name. Metrics that count have the suffix _total.
 func (n *names) hasFigure(name string) bool {
 	return n.figures[name] || n.figures[strings.TrimSuffix(name, "_total")] || strings.HasPrefix(name, "rldb_peer_")
@@ -89,11 +100,7 @@ func (n *names) hasCode(name string) bool {
 // TestDocs checks that everything that the documentation names exists.
 func TestDocs(t *testing.T) {
 	n := readNames(t)
-	pages, err := filepath.Glob("docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages in docs: %v", err)
-	}
-	for _, page := range append(pages, "README.md", "CHANGELOG.md") {
+	for _, page := range n.pages() {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -109,7 +116,7 @@ func TestDocs(t *testing.T) {
 			{"setting", "`--([a-z][a-z-]+)[ `]", n.hasSetting},
 			{"figure", `\b(rldb_[a-z_]+[a-z])\b`, n.hasFigure},
 			{"function or type", "`((?:\\w+\\.)+[a-zA-Z]\\w*)`",
-				func(name string) bool { return page != "docs/architecture.md" || n.hasCode(name) }},
+				func(name string) bool { return page != "docs/internals/architecture.md" || n.hasCode(name) }},
 		} {
 			for _, m := range regexp.MustCompile(check.pattern).FindAllStringSubmatch(string(text), -1) {
 				if !check.exists(m[1]) {
@@ -166,6 +173,7 @@ func TestDocsFindsFaults(t *testing.T) {
 		"resp/session.go":            n.hasFile("resp/session.go"),
 		"rldb_hints_delivered_total": n.hasFigure("rldb_hints_delivered_total"),
 		"rldb_read_repairs":          n.figures["rldb_read_repairs"], "TestDocs": n.tests["TestDocs"],
+		"docs/internals/consensus.md": slices.Contains(n.pages(), "docs/internals/consensus.md"),
 	} {
 		if !found {
 			t.Errorf("%s is not found", name)
