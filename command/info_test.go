@@ -199,7 +199,7 @@ func TestMetrics(t *testing.T) {
 		keys = "rldb_keys 2" // INCR has moved the key to the log, and has left a tombstone
 	}
 	for _, want := range []string{
-		`rldb_build_info{version="0.0.1",redis_version="7.2.4",engine="memory",go_version="go[^"]*"} 1`, "rldb_uptime_seconds [0-9.e-]+",
+		`rldb_build_info{version="0.0.1",redis_version="7.2.4",engine="memory",go_version="go[^"]*",commit=""} 1`, "rldb_uptime_seconds [0-9.e-]+",
 		"rldb_keyspace_hits_total 1", "rldb_keyspace_misses_total 1", `rldb_error_replies_total{code="ERR"} 2`,
 		"rldb_memory_used_bytes [1-9].*", "rldb_memory_peak_bytes [1-9].*", `rldb_process_cpu_seconds_total{mode="user"} [0-9.e-]+`,
 		"rldb_process_resident_bytes [1-9].*", "rldb_goroutines [1-9].*", keys, "rldb_keys_expiring 0",
