@@ -99,8 +99,8 @@ func newTour(t *testing.T) *tour {
 	return c
 }
 
-// start starts a node that listens at a port of the page, and returns what it logs until it is ready.
-func (c *tour) start(command, port string) string {
+// start starts a node that listens at a port of the page.
+func (c *tour) start(command, port string) *process {
 	c.t.Helper()
 	cmd := exec.Command(nodeBinary(c.t, true), strings.Fields(c.replace.Replace(command))[1:]...)
 	cmd.Dir, cmd.Env = c.dir, childEnv()
@@ -109,7 +109,7 @@ func (c *tour) start(command, port string) string {
 		c.t.Fatalf("%s: %v\n%s", command, err, p.log)
 	}
 	c.nodes = append(c.nodes, p)
-	return p.log.String()
+	return p
 }
 
 // run lets bash run a command in the module's directory. PID stands for the third node's.
@@ -134,17 +134,20 @@ var (
 // the column beside them. If that is the name of a counter, it must not be 0.
 func (c *tour) runRow(part, commands, expected string) {
 	c.t.Helper()
-	logged := ""
+	var started []*process
 	var list []string
 	for _, m := range quoted.FindAllStringSubmatch(commands, -1) {
 		if port := portOption.FindStringSubmatch(m[1]); port != nil {
-			logged += c.start(m[1], port[1])
+			started = append(started, c.start(m[1], port[1]))
 		} else {
 			list = append(list, m[1])
 		}
 	}
 	eventually(c.t, agreeTimeout, "the commands for "+part+" print what the page says", func() error {
-		printed := logged
+		printed := ""
+		for _, p := range started { // a node answers PING before it prints that it is ready
+			printed += p.log.String()
+		}
 		for _, command := range list {
 			out, err := c.run(command)
 			printed += out
