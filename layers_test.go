@@ -13,17 +13,26 @@ import (
 
 const module = "github.com/rldb/rldb"
 
-// layers are the packages of this module that each package may import, as docs/architecture.md
+// layers are the packages of this module that each package may import, as docs/internals/architecture.md
 // explains, and why it may not import more. Packages that are not listed fail the test.
 var layers = map[string]struct{ may, why string }{
-	"": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction membership metrics rdb record
-		replication/peer replication/replica resp system transfer uring`,
-		"main wires everything"},
+	"": {"internal/cli", "main only calls the command"},
+	"internal/cli": {`certs clock cluster command conf engine engine/bitcask engine/lsm internal/dump internal/probe
+		internal/version node rdb replication/replica system transfer`,
+		"the command starts nodes through package node, and reads only the directories of stopped ones"},
+	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
+		internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
+		transfer uring`,
+		"node wires the parts, and must not know the command"},
+	"node/nodetest":    {"node", "the helper for tests uses only what other programs can use"},
+	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
+	"internal/probe":   {"", "it asks a node as a client does"},
+	"internal/version": {"", "the version comes from the build alone"},
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/peer replication/repair replication/replica ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},
 	"system":     {"", "what the operating system gives does not depend on what it is for"},
-	"conf":       {"glob textfile", "the configuration knows nothing of what it configures: main hands its values on"},
+	"conf":       {"glob textfile", "the configuration knows nothing of what it configures: node hands its values on"},
 	"glob":       {"", "pure"},
 	"textfile":   {"", "pure"},
 	"certs":      {"textfile", "certificates must not know who connects, nor the rest of the configuration"},
@@ -74,7 +83,7 @@ var layers = map[string]struct{ may, why string }{
 	"engine/enginetest": {"engine", "engines must not know what entries mean"},
 	"sim": {`clock collection engine membership membership/change record replication replication/coordinator replication/exact
 		replication/remote replication/repair replication/replica replication/slotlog replication/task ring sim/coroutine`,
-		"a simulated node is what main makes of its parts, without sockets"},
+		"a simulated node is what package node makes of its parts, without sockets"},
 	"sim/coroutine":   {"replication/task", "tasks do not know what they do"},
 	"integration":     {"", "integration tests drive the real binary from outside"},
 	"integration/run": {"", "it runs go test, and knows no test"},
@@ -85,14 +94,14 @@ var layers = map[string]struct{ may, why string }{
 var only = map[string]string{
 	"github.com/tidwall/redcon": "resp",
 	// bench disturbs clusters, and how long users are without writes depends on the client.
-	"github.com/redis/go-redis/v9":     ". cluster transfer integration bench",
+	"github.com/redis/go-redis/v9":     "node node/nodetest internal/cli cluster transfer integration bench",
 	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",
 	"github.com/cockroachdb/pebble/v2": "engine/lsm",
-	module + "/engine/memory": `. command replication replication/coordinator replication/remote replication/repair
+	module + "/engine/memory": `node command replication replication/coordinator replication/remote replication/repair
 		replication/replica replication/exact cluster engine/bitcask`,
-	module + "/conf":                       ".",
+	module + "/conf":                       ". node internal/cli",
 	"github.com/prometheus/client_golang/": "",
 	"github.com/yuin/gopher-lua":           "lua",
 }

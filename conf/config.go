@@ -52,7 +52,7 @@ type Config struct {
 	MaxmemoryClients        MemoryShare  // most bytes of all clients' buffers; see [Config.ClientMemory]
 
 	Engine          string // "memory", "bitcask" or "lsm"
-	Dir             string // absolute path of the data directory
+	Dir             string // absolute path of the data directory; "" for none, only with [Sources.Embedded]
 	Fsync           string // "always", "everysec" or "no"
 	Maxmemory       int64  // bytes of data and buffers; 0 for no limit
 	MaxmemoryPolicy string // see the table

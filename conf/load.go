@@ -19,6 +19,10 @@ type Sources struct {
 	Glob     func(pattern string) ([]string, error) // as filepath.Glob
 	Memory   func() int64                           // as [MachineMemory]; nil if unknown
 	Dir      string                                 // working directory, for relative paths
+
+	// Embedded selects the defaults of a node inside another program: a free port and no data directory. Without a
+	// directory, the engine is memory.
+	Embedded bool
 }
 
 // Load returns the defaults, overridden by the file, the environment and the flags, in this order. The
@@ -47,6 +51,9 @@ func Load(src Sources) (*Config, error) {
 	l.redis = flags.redis || l.cfg.RedisConf
 	l.settleNetwork()
 	l.settlePaths()
+	if src.Embedded {
+		l.settleEmbedded()
+	}
 	l.settleDurability()
 	l.settleSupervision(src.Environ)
 	l.settleOthers()
@@ -78,6 +85,23 @@ func (l *loader) readFile(name, source string, shared *reading) {
 	r.readRedisConf(name, data)
 	r.open = nil
 	l.apply(r.found)
+}
+
+// settleEmbedded replaces the defaults that would take a well-known port or create files.
+func (l *loader) settleEmbedded() {
+	if l.from["port"] == "" {
+		l.cfg.Port = 0
+	}
+	if l.from["dir"] != "" {
+		return
+	}
+	l.cfg.Dir = ""
+	if l.from["engine"] == "" {
+		l.cfg.Engine = "memory"
+	}
+	if l.cfg.Durable() && !l.bad["dir"] {
+		l.fault(Fault{Source: l.from["engine"], Key: "engine", Reason: l.cfg.Engine + " needs a data directory: set dir"})
+	}
 }
 
 // setting is a value for a key from one source.

@@ -1,0 +1,19 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+// TestAStringStaysSmallEnoughToCopy grows a string in steps, each of which is a small write. A copy sends it whole.
+func TestAStringStaysSmallEnoughToCopy(t *testing.T) {
+	nodes := startLogging(t, 3, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes")
+	for _, step := range []struct{ megabytes, want string }{{"15", "15000001"}, {"30", "30000001"}, {"45", "45000001"}, {"60", "too large"}} {
+		got, _ := lastReply(t, nodes[0], [][]string{{"SETRANGE", "k", fmt.Sprint(step.megabytes, "000000"), "x"}})
+		if !strings.Contains(got, step.want) {
+			t.Fatalf("SETRANGE at %s MB returns %.80s, want %s", step.megabytes, got, step.want)
+		}
+	}
+}
