@@ -79,19 +79,19 @@ func tellStory(seed uint64) string {
 	return t.text.String()
 }
 
-// TestStory: docs/membership.md tells what happens in a change of the ring, whatever the seed.
+// TestStory: docs/internals/membership.md tells what happens in a change of the ring, whatever the seed.
 func TestStory(t *testing.T) {
 	if *story {
 		fmt.Print(tellStory(1))
 		return
 	}
-	text, err := os.ReadFile("../docs/membership.md")
+	text, err := os.ReadFile("../docs/internals/membership.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for seed := range uint64(min(3, shortRun/4)) {
 		if told := tellStory(seed); !strings.Contains(string(text), "\n"+told+"```") {
-			t.Errorf("seed %d: docs/membership.md does not have\n%s", seed, told)
+			t.Errorf("seed %d: docs/internals/membership.md does not have\n%s", seed, told)
 		}
 	}
 }
