@@ -13,7 +13,7 @@ import (
 )
 
 // Reaping removes dead records and shortens long ones, whose version vectors then forget what they have overwritten:
-// see replica/reap.go. This is done when nothing that they have overwritten can come back. One owner of a slot leads,
+// see replica/records_reap.go. This is done when nothing that they have overwritten can come back. One owner of a slot leads,
 // in two steps that are at least Options.Quiet apart:
 //
 //  1. All owners confirm that they hold exactly this version. It becomes a candidate.

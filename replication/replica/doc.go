@@ -7,6 +7,9 @@
 // logs of the slots write, through Txn. The package must not know about other nodes, quorums, or
 // Redis commands.
 //
+// The files are grouped by prefix: txn for Txn, records for Records, logged for Logged, sweep for the removal of what
+// is due, and digest for the digests that repair compares. spaces.go says where each kind of entry is stored.
+//
 // Invariants:
 //   - Every change of a key issues a new dot, here or on the node that made the record. A dot that is
 //     issued here exceeds everything in the vector that it replaces.

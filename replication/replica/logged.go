@@ -12,15 +12,6 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// The entries of a slot's log are those of a node that stands alone, all in the slot, and those of these spaces.
-// Space 0 stays with the plain records, so repair does not see the log, and the log does not disturb repair.
-const (
-	stateSpace   = 33 // this node's version and promise, which are not part of the log
-	loggedSpace  = 34 // the logged keys of database 0
-	claimSpace   = 35 // slotlog.Claim; see movingAt for the meta
-	HistorySpace = 36 // slotlog.History, and the notices of tentative writes
-)
-
 // The state of a slot is the metas of two entries without values: term and number of the version; the promise, and 1
 // if the slot is incomplete.
 var (
@@ -45,17 +36,8 @@ func historyKey(slot uint16) engine.Key {
 // pair returns the change that stores two numbers as a meta.
 func pair(a, b uint64) engine.Change { return noteOf(a, b) }
 
-// Spaces returns the spaces in which the log of a slot has entries.
-func Spaces(slot uint16) []uint8 {
-	spaces := []uint8{loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace}
-	if slot > 0 && slot%slotFactor == 0 {
-		spaces = append(spaces, uint8(slot/slotFactor))
-	}
-	return spaces
-}
-
 // Logged is the part of a replicated store that the logs of the slots write: the keys of databases 1 to 15, and those
-// keys of database 0 that an exact command has named. They are stored and counted as on a node that stands alone.
+// keys of database 0 that an exact command has named. They are stored and counted as on a standalone node.
 //
 // At most one call that writes may be running for a slot. Methods that take a function call it once at their end,
 // before they return or later from any goroutine.

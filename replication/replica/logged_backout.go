@@ -8,12 +8,9 @@ import (
 	"github.com/rldb/rldb/replication/slotlog"
 )
 
-// BackoutSpace has the entries that an unfinished copy has replaced, so that this node can take the copy back. It is not
-// part of the log.
-//
-// The entries of a slot form a stack. The name of each is its position, its value is changes for Apply, and its meta is
-// the version that the slot had before the copy.
-const BackoutSpace = 37
+// A node saves the entries that a copy replaces, so that it can take an unfinished copy back. For each slot they form a
+// stack in BackoutSpace. The name of an entry is its position, its value is changes for Apply, and its meta is the
+// version that the slot had before the copy.
 
 // BackoutKey returns the key of a position in the stack of a slot.
 func BackoutKey(slot uint16, position int64) engine.Key {

@@ -24,9 +24,7 @@ const (
 	inLog order = 1
 )
 
-// The order is the meta of an entry without a value, unless no databases were ever swapped.
-const orderSpace = 29
-
+// orderKey returns the key of the entry whose meta is the order. It has no value, and exists only after a swap.
 func orderKey() engine.Key {
 	name := []byte("order")
 	return engine.Key{Space: orderSpace, Hash: engine.Hash(name), Name: name}

@@ -62,7 +62,7 @@ func (v *adder) Visit(k engine.Key, e engine.Entry) bool {
 }
 
 // verifier checks one slot after another in the background, if the program was built for it
-// (verify_on.go).
+// (digest_verify_on.go).
 type verifier struct {
 	store *Store
 	slot  uint16

@@ -7,17 +7,16 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
+// garbagePages is the number of pages that the sweep frees at a time.
+const garbagePages = 64
+
 // A note is an entry whose meta has the name of a collection with pages, and a number above those of
 // its pages. There is one in noteSpace for each such collection, under the key of its record, so that
 // the record can be removed without reading it. Then the transaction adds one in garbageSpace, whose key
 // is the collection's name. The sweep frees garbagePages of its pages at a time, the highest numbers
 // first.
-const (
-	noteSpace    = 30
-	garbageSpace = 31
-	garbagePages = 64
-)
 
+// noteOf returns the change that stores a note.
 func noteOf(name, next uint64) (c engine.Change) {
 	c.Action = engine.Put
 	binary.LittleEndian.PutUint64(c.Meta[:], name)

@@ -13,10 +13,7 @@ import (
 // A large collection has pages outside of its record: see collection.Pages. Each is an entry of its
 // own in pageSpace, named after the collection and the page, 8 bytes each. The lowest bits of the
 // collection's name are the slot of all its pages. It does not change, so RENAME moves no page.
-const (
-	pageSpace = 16
-	slotMask  = engine.Slots - 1
-)
+const slotMask = engine.Slots - 1
 
 // PageName is the length of a page's name.
 const PageName = 16

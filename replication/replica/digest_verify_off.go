@@ -2,5 +2,5 @@
 
 package replica
 
-// verifying is explained in verify_on.go.
+// verifying is explained in digest_verify_on.go.
 const verifying = false
