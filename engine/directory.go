@@ -93,6 +93,12 @@ func CheckDir[F File](disk FS[F], dir, name string, write bool) (*Format, error)
 	return f, err
 }
 
+// unmarked returns the error for a directory that has a file but no mark.
+func unmarked(dir, file string) error {
+	return fmt.Errorf("%w: %s has files (%s) but no file %s that names their engine: use an empty directory",
+		ErrDirectory, dir, file, MarkFile)
+}
+
 // checkNew returns an error if a directory without a mark must not get one.
 func checkNew[F File](disk FS[F], dir string, write bool) error {
 	names, err := disk.List(dir)
@@ -101,8 +107,7 @@ func checkNew[F File](disk FS[F], dir string, write bool) error {
 	}
 	for _, name := range names {
 		if name != LockFile && !strings.HasSuffix(name, TempSuffix) && !strings.HasSuffix(name, oldTempSuffix) {
-			return fmt.Errorf("%w: %s has files (%s) but no file %s that names their engine: use an empty directory",
-				ErrDirectory, dir, name, MarkFile)
+			return unmarked(dir, name)
 		}
 	}
 	if !write {
