@@ -3,10 +3,13 @@
 # Everything without the race detector is compiled with the same settings, so that it is compiled once.
 export CGO_ENABLED = 0
 
-.PHONY: check build quick test race fuzz integration soak sim sim-long sim-story bench bench-quick bench-compare
+.PHONY: check api build quick test race fuzz integration soak sim sim-long sim-story bench bench-quick bench-compare
 
 check: ## every check and test
 	./check.sh
+
+api: ## compares the Go API with those of the releases
+	go run -C internal/apicheck .
 
 build: ## ./rldb, one static binary
 	go build -o rldb .
@@ -30,7 +33,7 @@ soak: ## the long forms of all tests
 sim: ## one simulated run with its trace: make sim SEED=7, with LOGS=1 for one with logs, or CONTEST=1
 	go test ./sim -count=1 -v -run 'TestSeed$$' -seed $(SEED) $(if $(LOGS),-logs) $(if $(CONTEST),-contest)
 
-sim-story: ## a change of the ring, as docs/membership.md explains it
+sim-story: ## a change of the ring, as docs/internals/membership.md explains it
 	@go test ./sim -count=1 -v -run 'TestStory$$' -story | sed '/^===/d;/^---/,$$d'
 
 sim-long: ## 1,500 simulated runs of each kind; SEEDS and FIRST choose others

@@ -56,11 +56,24 @@ simulated='./engine/memory ./replication/coordinator ./replication/repair ./repl
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
 sequential='./collection ./lua ./membership/change ./replication/quorum ./sim'
 
+# internal/apicheck is a module of its own, which ./... leaves out.
+api_check() (
+  staticcheck=$(go tool -n staticcheck)
+  cd internal/apicheck
+  go mod tidy -diff
+  go vet .
+  "$staticcheck" .
+  go test -vet=off .
+  go run .
+)
+
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
   renice -n 19 -p $BASHPID >/dev/null
   step "staticcheck"
   go tool staticcheck ./...
+  step "the Go API of the releases"
+  api_check
   step "builds for other systems"
   # The short form takes only the packages that have files for some systems, and what they import.
   portable=${short:+./command ./engine/bitcask ./engine/memory ./system ./uring}

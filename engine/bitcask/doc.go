@@ -2,7 +2,7 @@
 // memory. It is the default engine.
 //
 // It owns the files of its directory, and the goroutines that write, sync, merge, verify and read
-// them. docs/bitcask.md describes their format, recovery and merging. The package must not know what a value
+// them. docs/internals/bitcask.md describes their format, recovery and merging. The package must not know what a value
 // or a [engine.Meta] means, or how a name maps to its slot.
 //
 // Invariants:

@@ -9,7 +9,7 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// docs/bitcask.md describes the format of a segment, to the byte.
+// docs/internals/bitcask.md describes the format of a segment, to the byte.
 
 // castagnoli is the polynomial of CRC-32C. It never changes.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -210,7 +210,7 @@ func appendFront(b []byte, e *entry, seed uint32) []byte {
 type header struct {
 	Number  uint32 // of the segment; never used again
 	Lo, Hi  uint32 // the range of numbers whose place in the log's order the segment has
-	Cleaned uint32 // see docs/bitcask.md, "Delete markers"
+	Cleaned uint32 // see docs/internals/bitcask.md, "Delete markers"
 	Salt    uint64 // random, so that no client can know which bytes would pass for an entry
 }
 

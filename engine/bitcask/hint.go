@@ -11,7 +11,7 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// A hint file lists the entries of a segment without their values, in order. docs/bitcask.md describes
+// A hint file lists the entries of a segment without their values, in order. docs/internals/bitcask.md describes
 // its format, to the byte.
 
 const (

@@ -15,7 +15,7 @@ import (
 )
 
 // The list of segments names the segments that must exist, so that the engine notices if a file was
-// deleted. docs/bitcask.md describes its format. A segment is listed from when its name is durable until
+// deleted. docs/internals/bitcask.md describes its format. A segment is listed from when its name is durable until
 // after a merge has replaced it. The output of a merge takes the place of its input, so the list
 // need not change first.
 

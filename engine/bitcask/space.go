@@ -8,7 +8,7 @@ import (
 )
 
 // ledger accounts for the use of the disk, so that a write can wait before the files become too
-// large. All numbers are bytes. docs/bitcask.md explains the arithmetic.
+// large. All numbers are bytes. docs/internals/bitcask.md explains the arithmetic.
 type ledger struct {
 	limit int64 // size of a complete segment
 
@@ -70,7 +70,7 @@ func hintSize(h *entryHead) int64 {
 
 func uvarintLen(n int64) int64 { return int64(bits.Len64(uint64(n)|1)+6) / 7 }
 
-// budget compares the disk space that the complete segments use with what they need. docs/bitcask.md
+// budget compares the disk space that the complete segments use with what they need. docs/internals/bitcask.md
 // explains the arithmetic.
 type budget struct {
 	used   int64
