@@ -2,9 +2,10 @@
 // replies back in order.
 //
 // It has the listeners, the connection loops, the sessions, the request scanner with its limits,
-// and the writer for RESP2 and RESP3. redcon parses each complete command and encodes replies; the
-// scanner enforces the limits that redcon lacks. The package must not know what commands mean or
-// where data is stored: a [Handler] does.
+// and the writer for RESP2 and RESP3. The scanner splits a command into its arguments. redcon does
+// two small jobs: it splits a command that has arrived in pieces, after the scanner has checked it,
+// and it encodes some simple replies. The package must not know what commands mean or where data is
+// stored: a [Handler] does.
 //
 // A [Session] turns input bytes into output bytes and does not depend on the kind of its
 // connection. On Linux an epoll loop serves many sessions from one goroutine. TLS connections, and

@@ -108,7 +108,7 @@ func (c *Carried) event() {
 	for more := c.ready&^unix.EPOLLOUT != 0; more && err == nil; more = c.arrival.done && len(c.arrival.bytes) > 0 {
 		err = c.g.Ready()
 	}
-	c.arrival = (arrival{})
+	c.arrival = arrival{}
 	if err != nil {
 		c.leave(err)
 	}

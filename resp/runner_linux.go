@@ -13,14 +13,14 @@ import (
 // runner is a goroutine that serves the loops that have it as their owner. When a loop gets another
 // owner, the runner hands it over between two rounds.
 type runner struct {
-	events   []unix.EpollEvent
-	loops    []*loop           // used only by the goroutine
-	nested   []unix.EpollEvent // of a loop besides the first one
-	turns    []*fdConn         // connections that have a turn in this round, each once
-	guests   []*Carried        // those with an event in this round, and later those with output
-	glimpses []Glimpse         // memory for glance
-	busy     bool              // the last wait returned immediately, because something was ready
-	yielded  time.Duration     // when it last called the Go scheduler, as returned by sinceStart
+	events  []unix.EpollEvent
+	loops   []*loop           // used only by the goroutine
+	nested  []unix.EpollEvent // of a loop besides the first one
+	turns   []*fdConn         // connections that have a turn in this round, each once
+	guests  []*Carried        // those with an event in this round, and later those with output
+	peeks   []Peek            // memory for prefetch
+	busy    bool              // the last wait returned immediately, because something was ready
+	yielded time.Duration     // when it last called the Go scheduler, as returned by sinceStart
 
 	waits   time.Duration // the average of the last waits
 	parking parking
@@ -153,7 +153,7 @@ func (r *runner) giveTurns() {
 		r.setRound(&r.round)
 	}
 	for some := range slices.Chunk(r.turns, prefetch.Items) {
-		r.glance(some)
+		r.prefetch(some)
 		for _, c := range some {
 			c.event(c.ready)
 		}
@@ -170,20 +170,20 @@ func (r *runner) setRound(round *Round) {
 	}
 }
 
-// glance lets the requests of some connections wait for memory together.
-func (r *runner) glance(conns []*fdConn) {
+// prefetch lets the requests of some connections wait for memory together.
+func (r *runner) prefetch(conns []*fdConn) {
 	for _, c := range conns {
 		if !c.arrival.done {
 			continue
 		}
-		if g, ok := glimpse(c.arrival.bytes); ok {
-			r.glimpses = append(r.glimpses, g)
+		if p, ok := peek(c.arrival.bytes); ok {
+			r.peeks = append(r.peeks, p)
 		}
 	}
-	if len(r.glimpses) > 1 {
-		r.loops[0].worker.Glance(r.glimpses)
+	if len(r.peeks) > 1 {
+		r.loops[0].worker.Glance(r.peeks)
 	}
-	r.glimpses = r.glimpses[:0]
+	r.peeks = r.peeks[:0]
 }
 
 // emptied returns an empty slice in the memory of s, which then refers to nothing.

@@ -43,7 +43,7 @@ type toy struct {
 }
 
 func (h *toy) NewWorker() Worker          { return h }
-func (h *toy) Glance([]Glimpse)           {}
+func (h *toy) Glance([]Peek)              {}
 func (h *toy) Ahead(*Session, [][][]byte) {}
 func (h *toy) Open(s *Session) {
 	h.open.Add(1)

@@ -37,9 +37,9 @@ type Worker interface {
 	// that they will need, and must not have a visible effect. cmds is valid until the last Do
 	// returns, and contains the same arguments that Do will get.
 	Ahead(s *Session, cmds [][][]byte)
-	// Glance announces requests that several sessions, also those of other workers, are about to run. It is for
-	// prefetching too. The list is valid until it returns.
-	Glance(requests []Glimpse)
+	// Glance is for prefetching, too. It announces requests that several sessions, also those of other workers, are
+	// about to run. The list is valid until it returns.
+	Glance(requests []Peek)
 	// Do executes one command. args has at least one element and is valid until Do returns.
 	Do(s *Session, args [][]byte) Verdict
 	// Flush is called after commands of one or more sessions were executed, before the replies to

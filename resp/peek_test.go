@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestGlimpse(t *testing.T) {
+func TestPeek(t *testing.T) {
 	for input, want := range map[string]string{
 		"*2\r\n$3\r\nGET\r\n$1\r\nk\r\n":                     "GET k",
 		"*3\r\n$3\r\nSET\r\n$3\r\na b\r\n$1\r\nv\r\n":        "SET a b",
@@ -16,20 +16,20 @@ func TestGlimpse(t *testing.T) {
 		strings.Repeat("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n", 16): "",
 	} {
 		got := ""
-		if g, ok := glimpse([]byte(input)); ok {
-			got = string(g.Command) + " " + string(g.Key)
+		if p, ok := peek([]byte(input)); ok {
+			got = string(p.Command) + " " + string(p.Key)
 		}
 		if got != want {
-			t.Errorf("glimpse(%q) = %q, want %q", input, got, want)
+			t.Errorf("peek(%q) = %q, want %q", input, got, want)
 		}
 	}
 }
 
-func FuzzGlimpse(f *testing.F) {
+func FuzzPeek(f *testing.F) {
 	f.Add([]byte("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n"))
 	f.Fuzz(func(t *testing.T, input []byte) {
-		if g, ok := glimpse(input); ok && !(bytes.Contains(input, g.Command) && bytes.Contains(input, g.Key)) {
-			t.Errorf("%q and %q are not in the input", g.Command, g.Key)
+		if p, ok := peek(input); ok && !(bytes.Contains(input, p.Command) && bytes.Contains(input, p.Key)) {
+			t.Errorf("%q and %q are not in the input", p.Command, p.Key)
 		}
 	})
 }
