@@ -105,9 +105,10 @@ func (x *Users) put(name string, u *User) {
 		a = &Account{Name: name}
 	}
 	x.bytes += sizeOf(u) - sizeOf(a.user.Swap(u))
-	x.accounts[name] = a
 	if u == nil {
 		delete(x.accounts, name)
+	} else {
+		x.accounts[name] = a
 	}
 }
 

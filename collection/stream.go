@@ -141,8 +141,8 @@ func (s *Stream) Add(id StreamID, fields [][]byte) {
 	}
 	s.tail.add(id, fields)
 	s.Last = id
-	s.Added = s.Added + 1
-	s.length = s.length + 1
+	s.Added++
+	s.length++
 	s.changed = true
 }
 

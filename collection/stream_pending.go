@@ -95,7 +95,7 @@ func (x *pendingParts) seek(at spot) (i int, found bool) {
 	if x.index < 0 || at.compare(x.from) < 0 || !x.last && at.compare(x.until) >= 0 {
 		x.flush()
 		x.index = max(x.search(at), 0)
-		x.from = (spot{})
+		x.from = spot{}
 		if x.index > 0 {
 			x.from = x.first(x.index)
 		}

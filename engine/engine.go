@@ -10,8 +10,7 @@ import (
 // Slots is the number of slots of a space, as in Redis Cluster.
 const Slots = 16384
 
-// Spaces is the number of spaces. Each has keys of its own. Space 0 is the only one that versions up
-// to commit 9081ae3 know.
+// Spaces is the number of spaces. Each has keys of its own. Space 0 is the only one that 0.1.0 knows.
 const Spaces = 50
 
 // MaxKey and MaxValue bound an entry, in bytes. A value is the encoded record: a client's value of

@@ -24,7 +24,7 @@ type Mark struct {
 	Format int // FormatPlain or FormatFull
 }
 
-// The formats of data directories. Versions up to commit 9081ae3 know only the first one.
+// The formats of data directories. Version 0.1.0 knows only the first one.
 const (
 	FormatPlain = 1 // only strings of space 0
 	FormatFull  = 2 // also other spaces and other types

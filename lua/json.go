@@ -153,20 +153,17 @@ func (w *jsonWriter) string(text string) {
 }
 
 // jsonEscapes has the escape sequence of each byte that needs one.
-var jsonEscapes = func() (all [256]string) {
+var jsonEscapes = func() [256]string {
 	const hex = "0123456789abcdef"
-	for c := range 32 {
-		all[c] = `\u00` + string(hex[c>>4]) + string(hex[c&15])
+	all := [256]string{
+		'\b': `\b`, '\t': `\t`, '\n': `\n`, '\f': `\f`, '\r': `\r`,
+		'"': `\"`, '\\': `\\`, '/': `\/`, 127: `\u007f`,
 	}
-	all['\b'] = `\b`
-	all['\t'] = `\t`
-	all['\n'] = `\n`
-	all['\f'] = `\f`
-	all['\r'] = `\r`
-	all['"'] = `\"`
-	all['\\'] = `\\`
-	all['/'] = `\/`
-	all[127] = `\u007f`
+	for c := range 32 {
+		if all[c] == "" {
+			all[c] = `\u00` + string(hex[c>>4]) + string(hex[c&15])
+		}
+	}
 	return all
 }()
 

@@ -60,28 +60,29 @@ func (m *message) code(c *wire.Coder) {
 	}
 }
 
-func (m message) encode() []byte { return seal(wire.Append(nil, m.code)) }
+func (m message) encode() []byte { return appendChecksum(wire.Append(nil, m.code)) }
 
 func decodeMessage(b []byte) (m message, err error) {
 	if len(b) > maxMessage {
 		return m, fmt.Errorf("%w: a message of %d bytes", wire.ErrMalformed, len(b))
 	}
-	b, err = unseal(b)
-	if err == nil {
-		err = wire.Decode(b, m.code)
+	b, err = cutChecksum(b)
+	if err != nil {
+		return m, err
 	}
+	err = wire.Decode(b, m.code)
 	return m, err
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal appends the CRC-32C of b to b.
-func seal(b []byte) []byte {
+// appendChecksum appends the CRC-32C of b to b.
+func appendChecksum(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// unseal returns what was given to seal.
-func unseal(b []byte) ([]byte, error) {
+// cutChecksum verifies the checksum at the end of b, and returns the bytes before it.
+func cutChecksum(b []byte) ([]byte, error) {
 	at := len(b) - 4
 	if at < 0 || crc32.Checksum(b[:at], castagnoli) != binary.BigEndian.Uint32(b[at:]) {
 		return nil, fmt.Errorf("%w: wrong checksum", wire.ErrMalformed)

@@ -97,7 +97,7 @@ func FuzzMessage(f *testing.F) {
 		if _, err := decodeMessage(b); err == nil && len(b) < 4 {
 			t.Fatal("too short to be a message")
 		}
-		m, err := decodeMessage(seal(bytes.Clone(b)))
+		m, err := decodeMessage(appendChecksum(bytes.Clone(b)))
 		if err != nil {
 			return
 		}
@@ -142,7 +142,7 @@ func FuzzSnapshot(f *testing.F) {
 	f.Add(seed[:len(seed)-4])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		decodeSnapshot(b)
-		if s, err := decodeSnapshot(seal(bytes.Clone(b))); err == nil {
+		if s, err := decodeSnapshot(appendChecksum(bytes.Clone(b))); err == nil {
 			if again, err := decodeSnapshot(s.encode()); err != nil || !same(again.state, s.state) {
 				t.Fatalf("%v, after %v", err, s)
 			}

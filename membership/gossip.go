@@ -70,10 +70,11 @@ func (g *gossip) begin(self, cluster ring.ID) error {
 	}
 	var err error
 	s.list, err = memberlist.Create(config)
-	if err == nil {
-		g.current.Store(s)
+	if err != nil {
+		return err
 	}
-	return err
+	g.current.Store(s)
+	return nil
 }
 
 func (g *gossip) end() {
@@ -204,9 +205,10 @@ func (s *session) notify(name string, alive bool) {
 	if alive && len(names) < maxInstances {
 		names = append(names, name)
 	}
-	s.alive[id] = names
 	if len(names) == 0 {
 		delete(s.alive, id)
+	} else {
+		s.alive[id] = names
 	}
 	s.report(id)
 }

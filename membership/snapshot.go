@@ -53,7 +53,7 @@ func (s snapshot) encode() []byte {
 	if !s.met.IsZero() {
 		version = 4
 	}
-	return seal(wire.Append(append([]byte(magic), '0'+version), func(c *wire.Coder) {
+	return appendChecksum(wire.Append(append([]byte(magic), '0'+version), func(c *wire.Coder) {
 		c.Version = version
 		s.code(c)
 	}))
@@ -67,13 +67,14 @@ func decodeSnapshot(b []byte) (s snapshot, err error) {
 	case !found || version != "2" && version != "3" && version != "4":
 		return s, fmt.Errorf("%w: not a member map of this version", wire.ErrMalformed)
 	}
-	b, err = unseal(b)
-	if err == nil {
-		err = wire.Decode(b[len(magic)+1:], func(c *wire.Coder) {
-			c.Version = version[0] - '0'
-			s.code(c)
-		})
+	b, err = cutChecksum(b)
+	if err != nil {
+		return s, err
 	}
+	err = wire.Decode(b[len(magic)+1:], func(c *wire.Coder) {
+		c.Version = version[0] - '0'
+		s.code(c)
+	})
 	return s, err
 }
 

@@ -33,10 +33,7 @@ const endMark = 255
 // more reports whether another item follows. The end must be the last byte.
 func (c *cursor) more() bool {
 	c.bad = c.bad || len(c.b) == 0 || c.b[0] == endMark && len(c.b) > 1
-	if c.bad {
-		return false
-	}
-	return c.b[0] != endMark
+	return !c.bad && c.b[0] != endMark
 }
 
 func decimal(n int64) []byte { return strconv.AppendInt(nil, n, 10) }

@@ -11,8 +11,7 @@ const (
 	Stream
 )
 
-// Collection is the record of a value that is not a string. Only a node that stands alone writes
-// such records.
+// Collection is the record of a value that is not a string.
 type Collection struct {
 	Type     Type
 	HLC      HLC   // the time of the last change

@@ -17,7 +17,7 @@ import (
 	"github.com/rldb/rldb/rdb"
 )
 
-// An append-only log is played on a scratch node that stands alone, because its commands may use keys of any slots. Its
+// An append-only log is played on a standalone scratch node, because its commands may use keys of any slots. Its
 // expiries are postponed there.
 
 // LogFiles returns the files of an append-only log in their order: one file, or those that the manifest in a directory
@@ -152,12 +152,12 @@ func (p *player) play(path string, last bool) error {
 		c = command{}
 		if b, _ := in.Peek(1); string(b) == "#" { // a note, such as a time
 			_, err = in.ReadSlice('\n')
-		} else {
-			c, err = readCommand(in)
-			if err == nil {
-				open = c.name == "MULTI" || open && c.name != "EXEC"
-				err = p.note(c, open)
-			}
+			continue
+		}
+		c, err = readCommand(in)
+		if err == nil {
+			open = c.name == "MULTI" || open && c.name != "EXEC"
+			err = p.note(c, open)
 		}
 	}
 	switch cut := err == io.ErrUnexpectedEOF || err == io.EOF && len(p.batch) > p.complete; {

@@ -43,7 +43,8 @@ func readCommand(in *bufio.Reader) (c command, err error) {
 			_, err = io.ReadFull(in, word[at:])
 		}
 		word, ends := bytes.CutSuffix(word, []byte("\r\n"))
-		c.words, c.size = append(c.words, word), c.size+len(word)+2
+		c.words = append(c.words, word)
+		c.size += len(word) + 2
 		if err == nil && !ends {
 			err = fmt.Errorf("%w: a word is longer than it says", errCommand)
 		}

@@ -51,7 +51,8 @@ func (c *comparer) add(k *rdb.Key) error {
 	size := len(k.Name) + k.Size()
 	c.report.count("compared", size)
 	c.seen[maphash.Comparable(c.seed, place{k.Database, string(k.Name)})] = struct{}{}
-	c.batch, c.bytes = append(c.batch, k), c.bytes+size
+	c.batch = append(c.batch, k)
+	c.bytes += size
 	if len(c.batch) < batchKeys && c.bytes < batchBytes {
 		return nil
 	}

@@ -35,7 +35,7 @@ type follower struct {
 	reading sync.WaitGroup
 }
 
-// aheadCommands is the number of commands that are read before their turn, and that are applied together.
+// aheadCommands is the number of commands that are read ahead and applied together.
 const aheadCommands = 2048
 
 // Follow copies the keys of a running Redis, and then repeats its writes until ctx ends. It returns nil if rldb has all of

@@ -83,7 +83,8 @@ func (l *loader) add(k *rdb.Key) error {
 	if o.args == nil {
 		return l.inPieces(k)
 	}
-	l.ops, l.bytes = append(l.ops, o), l.bytes+size
+	l.ops = append(l.ops, o)
+	l.bytes += size
 	if len(l.ops) < batchKeys && l.bytes < batchBytes {
 		return nil
 	}

@@ -49,7 +49,8 @@ func (r *Report) Finding(text string) {
 
 // count counts a key that was handled. verb says how.
 func (r *Report) count(verb string, size int) {
-	r.keys, r.bytes = r.keys+1, r.bytes+int64(size)
+	r.keys++
+	r.bytes += int64(size)
 	if r.due() {
 		r.say("%s %s", verb, r.totals())
 	}

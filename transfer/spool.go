@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"sync"
@@ -31,10 +32,7 @@ func (s *spool) fill(from io.Reader) {
 	_, err := io.Copy(s, from)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.err = err
-	if err == nil {
-		s.err = io.EOF
-	}
+	s.err = cmp.Or(err, io.EOF)
 	s.changed.Broadcast()
 }
 

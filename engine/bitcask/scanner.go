@@ -122,11 +122,11 @@ func (s *scanner) next() (it item, ok bool, err error) {
 		it.skipped = h.kind == kindPut && s.skip != nil && s.skip(s.off)
 		if it.skipped {
 			it.state = intact
-		} else {
-			it.state, err = s.body(&it)
-			if err != nil {
-				return it, false, err
-			}
+			break
+		}
+		it.state, err = s.body(&it)
+		if err != nil {
+			return it, false, err
 		}
 	}
 	s.off = it.end

@@ -76,7 +76,7 @@ func (s *shard) root(place uint16) *root {
 
 // read sets to to the entry at a location, and touches it unless touch is nil.
 func (s *shard) read(at location, mode engine.Mode, touch engine.Toucher, to *engine.Entry) {
-	*to = (engine.Entry{})
+	*to = engine.Entry{}
 	if at.ref == 0 {
 		return
 	}

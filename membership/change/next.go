@@ -136,8 +136,8 @@ func memberOf(f Fact, tokens []ring.Token) ring.Member {
 	return ring.Member{ID: f.ID, Zone: f.Zone, Weight: min(max(f.Weight, 0), maxWeight), Tokens: tokens}
 }
 
-// Hindrance returns the reason why a member cannot join the ring, or "" if it can join when its
-// turn comes.
+// Hindrance returns the reason why a member cannot join the ring, or "" if it can join after the
+// members before it.
 func Hindrance(d Decision, f Fact, facts []Fact) string {
 	for _, other := range facts {
 		if other.ID != f.ID && other.Peer == f.Peer && !other.Down {

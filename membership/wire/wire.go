@@ -157,22 +157,21 @@ func (c *Coder) Text(v *string) {
 
 // Part codes another format behind its length.
 func (c *Coder) Part(format func(*Coder)) {
-	var part []byte
 	if !c.decoding {
-		part = Append(nil, format)
-	}
-	size := len(part)
-	c.Count(&size, len(c.b))
-	if !c.decoding {
+		part := Append(nil, format)
+		size := len(part)
+		c.Count(&size, size)
 		c.b = append(c.b, part...)
-	} else {
-		part = c.take(size)
-		if c.err == nil {
-			c.err = Decode(part, format)
-			if c.err != nil {
-				c.b = nil
-			}
-		}
+		return
+	}
+	size := 0
+	c.Count(&size, len(c.b))
+	part := c.take(size)
+	if c.err == nil {
+		c.err = Decode(part, format)
+	}
+	if c.err != nil {
+		c.b = nil
 	}
 }
 
