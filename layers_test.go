@@ -46,7 +46,9 @@ var layers = map[string]struct{ may, why string }{
 	"acl":        {"glob textfile", "users must not know connections, nodes or what commands do"},
 	"eviction":   {"", "policies are pure"},
 	"lua":        {"", "scripts are pure: commands, keys and replies are the Host's"},
-	"command": {`acl collection engine eviction glob lua metrics prefetch rdb record replication/coordinator replication/replica resp ring`,
+	"command/internal/datatype": {"collection engine eviction glob rdb record replication/replica resp",
+		"a handler only replies and decides: it must not know clients, the server or other nodes"},
+	"command": {`acl collection command/internal/datatype engine eviction glob lua metrics prefetch rdb record replication/coordinator replication/replica resp ring`,
 		"commands must not know wire bytes, peers or the configuration"},
 	"metrics": {"", "figures look the same wherever they come from"},
 	"replication": {`engine record replication/coordinator replication/exact replication/quorum replication/remote replication/repair

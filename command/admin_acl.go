@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -54,17 +55,17 @@ func aclRows() []row {
 		complexity: "Depends on the subcommand.", summary: "Manages users and their rights."}}
 }
 
-func cmdACLWhoAmI(c *call) { c.w.BulkString(c.cl.account.Load().Name) }
+func cmdACLWhoAmI(c *call) { c.W.BulkString(c.cl.account.Load().Name) }
 
 // cmdACLCat lists the categories, or the commands in a category.
 func cmdACLCat(c *call) {
-	if len(c.args) == 2 {
+	if len(c.Args) == 2 {
 		c.reply(categoryNames)
 		return
 	}
-	category := c.args[2]
-	if !slices.ContainsFunc(categoryNames, func(name string) bool { return equalFold(category, upper(name)) }) {
-		c.fail("ERR Unknown category '" + excerpt(category, 128) + "'")
+	category := c.Args[2]
+	if !slices.ContainsFunc(categoryNames, func(name string) bool { return datatype.EqualFold(category, upper(name)) }) {
+		c.Fail("ERR Unknown category '" + datatype.Excerpt(category, 128) + "'")
 		return
 	}
 	c.reply(c.srv.table.names(func(r *row) bool { return r.inCategory(category) }))
@@ -74,16 +75,16 @@ func cmdACLCat(c *call) {
 func listUsers(text func(*acl.User) string) handler {
 	return func(c *call) {
 		all := c.srv.users.All()
-		c.w.Array(len(all))
+		c.W.Array(len(all))
 		for _, u := range all {
-			c.w.BulkString(text(u))
+			c.W.BulkString(text(u))
 		}
 	}
 }
 
 // userArg returns the user whose name is argument i, or nil.
 func (c *call) userArg(i int) *acl.User {
-	if a := c.srv.users.Get(string(c.args[i])); a != nil {
+	if a := c.srv.users.Get(string(c.Args[i])); a != nil {
 		return a.User()
 	}
 	return nil
@@ -92,7 +93,7 @@ func (c *call) userArg(i int) *acl.User {
 func cmdACLGetUser(c *call) {
 	u := c.userArg(2)
 	if u == nil {
-		c.w.Null()
+		c.W.Null()
 		return
 	}
 	var flags setOf
@@ -110,14 +111,14 @@ func cmdACLGetUser(c *call) {
 }
 
 func cmdACLDryRun(c *call) {
-	u, words := c.userArg(2), c.args[3:]
+	u, words := c.userArg(2), c.Args[3:]
 	switch r, known := c.srv.table.lookup(words); {
 	case u == nil:
-		c.fail("ERR User '" + excerpt(c.args[2], 128) + "' not found")
+		c.Fail("ERR User '" + datatype.Excerpt(c.Args[2], 128) + "' not found")
 	case r == nil || !known:
-		c.fail("ERR Command '" + excerpt(words[0], 128) + "' not found")
+		c.Fail("ERR Command '" + datatype.Excerpt(words[0], 128) + "' not found")
 	case !r.arityOK(len(words)):
-		c.fail("ERR wrong number of arguments for '" + r.full + "' command")
+		c.Fail("ERR wrong number of arguments for '" + r.full + "' command")
 	default:
 		c.replyDenial(denialOf(u, r, words))
 	}
@@ -127,44 +128,44 @@ func (c *call) replyDenial(d denial) {
 	const start = "This user has no permissions to "
 	switch d.reason {
 	case acl.Allowed:
-		c.w.OK()
+		c.W.OK()
 	case acl.DeniedCommand:
-		c.w.BulkString(start + "run the '" + d.object + "' command")
+		c.W.BulkString(start + "run the '" + d.object + "' command")
 	default:
-		c.w.BulkString(start + "access the '" + d.object + "' " + d.reason.String())
+		c.W.BulkString(start + "access the '" + d.object + "' " + d.reason.String())
 	}
 }
 
 func cmdACLGenPass(c *call) {
 	bits := int64(256)
-	if len(c.args) == 3 {
-		bits = c.intArg(2)
+	if len(c.Args) == 3 {
+		bits = c.IntArg(2)
 		if bits <= 0 || bits > 4096 {
-			c.fail("ERR ACL GENPASS argument must be the number of bits for the output password, " +
+			c.Fail("ERR ACL GENPASS argument must be the number of bits for the output password, " +
 				"a positive number up to 4096")
 		}
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	digits := (bits + 3) / 4
 	random := make([]byte, (digits+1)/2)
 	rand.Read(random)
-	c.w.BulkString(fmt.Sprintf("%x", random)[:digits])
+	c.W.BulkString(fmt.Sprintf("%x", random)[:digits])
 }
 
 func cmdACLLog(c *call) {
 	count := int64(10)
 	switch {
-	case len(c.args) == 2:
-	case c.is(2, "RESET"):
+	case len(c.Args) == 2:
+	case c.Is(2, "RESET"):
 		c.srv.users.log.Reset()
-		c.w.OK()
+		c.W.OK()
 		return
 	default:
-		count = min(max(c.intArg(2), 0), math.MaxInt32)
+		count = min(max(c.IntArg(2), 0), math.MaxInt32)
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	var all arrayOf
@@ -177,7 +178,7 @@ func cmdACLLog(c *call) {
 
 // stringArgs returns copies of the arguments from i on.
 func (c *call) stringArgs(i int) (all []string) {
-	for _, arg := range c.args[i:] {
+	for _, arg := range c.Args[i:] {
 		all = append(all, string(arg))
 	}
 	return all
@@ -200,7 +201,7 @@ func (c *call) changeUsers(small bool, change func() (reply any, _ acl.Changes, 
 
 func cmdACLSetUser(c *call) {
 	users, words, allChannels := c.srv.users.Users, c.stringArgs(2), c.srv.Settings().AllChannels
-	c.changeUsers(wordBytes(c.args) <= keepArgs, func() (any, acl.Changes, error) {
+	c.changeUsers(wordBytes(c.Args) <= keepArgs, func() (any, acl.Changes, error) {
 		changes, err := users.Set(words[0], words[1:], allChannels)
 		return simple("OK"), changes, err
 	})
@@ -214,9 +215,9 @@ func cmdACLDelUser(c *call) {
 // hasACLFile fails unless there is an ACL file.
 func (c *call) hasACLFile() bool {
 	if c.srv.users.file == nil {
-		c.fail("ERR This Redis instance is not configured to use an ACL file. Start it with the setting aclfile.")
+		c.Fail("ERR This Redis instance is not configured to use an ACL file. Start it with the setting aclfile.")
 	}
-	return !c.failed
+	return !c.Failed
 }
 
 func cmdACLLoad(c *call) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -28,21 +29,21 @@ func configRows() []row {
 }
 
 func cmdConfigGet(c *call) {
-	patterns := make([]string, len(c.args)-2)
-	for i, p := range c.args[2:] {
+	patterns := make([]string, len(c.Args)-2)
+	for i, p := range c.Args[2:] {
 		patterns[i] = string(p)
 	}
 	c.reply(c.srv.config.Get(patterns...))
 }
 
 func cmdConfigSet(c *call) {
-	if len(c.args)%2 != 0 {
-		c.fail(errSyntax)
+	if len(c.Args)%2 != 0 {
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	var pairs [][2]string
-	for i := 2; i < len(c.args); i += 2 {
-		pairs = append(pairs, [2]string{string(c.args[i]), string(c.args[i+1])})
+	for i := 2; i < len(c.Args); i += 2 {
+		pairs = append(pairs, [2]string{string(c.Args[i]), string(c.Args[i+1])})
 	}
 	srv, config, shared := c.srv, c.srv.config, c.srv.sharedAmong(pairs)
 	c.runJob(shared == nil, func(w *resp.Writer, wait bool) error {
@@ -67,7 +68,7 @@ func cmdConfigSet(c *call) {
 
 func cmdConfigResetStat(c *call) {
 	c.srv.resetStats()
-	c.w.OK()
+	c.W.OK()
 }
 
 // cmdConfigRewrite writes the config file. Only the calling client waits for it.

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -35,13 +36,13 @@ func nodeRows() []row {
 }
 
 func cmdTime(c *call) {
-	now := c.srv.store.Unix(c.wall) // the same in all calls of a script
-	c.w.Array(2)
-	c.w.BulkInt(now.Unix())
-	c.w.BulkInt(int64(now.Nanosecond() / 1000))
+	now := c.srv.store.Unix(c.Wall) // the same in all calls of a script
+	c.W.Array(2)
+	c.W.BulkInt(now.Unix())
+	c.W.BulkInt(int64(now.Nanosecond() / 1000))
 }
 
-func cmdLastSave(c *call) { c.w.Int(c.srv.admin.saves.last.Load()) }
+func cmdLastSave(c *call) { c.W.Int(c.srv.admin.saves.last.Load()) }
 
 // cmdSave makes all data durable. Only the client that sent the command waits for it.
 func cmdSave(c *call) {
@@ -58,14 +59,14 @@ func cmdSave(c *call) {
 // cmdBgSave makes all data durable in the background. INFO shows the result. If another save is
 // running, it may have begun before the client's last write, so a new one follows it.
 func cmdBgSave(c *call) {
-	if len(c.args) > 2 || len(c.args) == 2 && !c.is(1, "SCHEDULE") {
-		c.fail(errSyntax)
+	if len(c.Args) > 2 || len(c.Args) == 2 && !c.Is(1, "SCHEDULE") {
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	srv := c.srv
 	v := &srv.admin.saves
 	if v.wanted.Add(1) > 1 {
-		c.w.Status("Background saving scheduled")
+		c.W.Status("Background saving scheduled")
 		return
 	}
 	srv.background.start(func() {
@@ -74,7 +75,7 @@ func cmdBgSave(c *call) {
 			_ = srv.save() // s.saves keeps the result
 		}
 	})
-	c.w.Status("Background saving " + c.startedOrScheduled())
+	c.W.Status("Background saving " + c.startedOrScheduled())
 }
 
 // startedOrScheduled says what happens to a task in the background. Redis starts it after EXEC.
@@ -117,21 +118,21 @@ func cmdBgRewriteAOF(c *call) {
 	if c.srv.opt.Tidy != nil {
 		c.srv.opt.Tidy()
 	}
-	c.w.Status("Background append only file rewriting " + c.startedOrScheduled())
+	c.W.Status("Background append only file rewriting " + c.startedOrScheduled())
 }
 
 // cmdShutdown stops the node. It makes all data durable first, also with NOSAVE, because nothing is
 // gained by leaving this out.
 func cmdShutdown(c *call) {
 	var save, noSave, now, force, abort bool
-	c.options(1, "SAVE", &save, "NOSAVE", &noSave, "NOW", &now, "FORCE", &force, "ABORT", &abort)
+	c.Options(1, "SAVE", &save, "NOSAVE", &noSave, "NOW", &now, "FORCE", &force, "ABORT", &abort)
 	if save && noSave || abort && (save || noSave || now || force) {
-		c.fail(errSyntax)
+		c.Fail(datatype.ErrSyntax)
 	}
 	if abort {
-		c.fail("ERR No shutdown in progress.")
+		c.Fail("ERR No shutdown in progress.")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	c.srv.log.Info("shutting down: a client asked for it", "id", c.s.ID(), "addr", c.s.Remote())
@@ -140,17 +141,17 @@ func cmdShutdown(c *call) {
 }
 
 func cmdLolwut(c *call) {
-	if len(c.args) > 2 && c.is(1, "VERSION") {
+	if len(c.Args) > 2 && c.Is(1, "VERSION") {
 		// Redis has drawings for two versions, with three and two sizes.
-		sizes := map[int64]int{5: 3, 6: 2}[c.intArg(2)]
-		for i := 3; i < min(len(c.args), 3+sizes); i++ {
-			c.intArg(i)
+		sizes := map[int64]int{5: 3, 6: 2}[c.IntArg(2)]
+		for i := 3; i < min(len(c.Args), 3+sizes); i++ {
+			c.IntArg(i)
 		}
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	c.w.Verbatim("txt", "rldb "+c.srv.opt.Version+": no leader, and yet everybody gets a key.\n")
+	c.W.Verbatim("txt", "rldb "+c.srv.opt.Version+": no leader, and yet everybody gets a key.\n")
 }
 
 // replicationRows returns the rows of Redis's commands for a primary and its replicas, which do not
@@ -183,34 +184,34 @@ const errNoReplication = "ERR rldb has no Redis replication: " +
 	"its nodes hold copies of each other's keys without primaries"
 
 func cmdReplicaOf(c *call) {
-	if c.is(1, "NO") && c.is(2, "ONE") {
-		c.w.OK()
+	if c.Is(1, "NO") && c.Is(2, "ONE") {
+		c.W.OK()
 		return
 	}
-	if port, err := strconv.Atoi(string(c.args[2])); err != nil || port < 0 || port > 65535 {
-		c.fail("ERR Invalid master port")
+	if port, err := strconv.Atoi(string(c.Args[2])); err != nil || port < 0 || port > 65535 {
+		c.Fail("ERR Invalid master port")
 		return
 	}
-	c.fail(errNoReplication)
+	c.Fail(errNoReplication)
 }
 
-func cmdNoReplication(c *call) { c.fail(errNoReplication) }
+func cmdNoReplication(c *call) { c.Fail(errNoReplication) }
 
 func cmdFailover(c *call) {
-	if len(c.args) == 2 && c.is(1, "ABORT") {
-		c.fail("ERR No failover in progress.")
+	if len(c.Args) == 2 && c.Is(1, "ABORT") {
+		c.Fail("ERR No failover in progress.")
 	}
 	var force, abort bool
-	for i := 1; i < len(c.args) && !c.failed; i++ {
-		if c.is(i, "TO") && i+2 < len(c.args) {
+	for i := 1; i < len(c.Args) && !c.Failed; i++ {
+		if c.Is(i, "TO") && i+2 < len(c.Args) {
 			i += 2
-		} else if n := c.option(i, []any{"FORCE", &force, "ABORT", &abort, "TIMEOUT", func(int) {}}); n > 0 {
+		} else if n := c.Option(i, []any{"FORCE", &force, "ABORT", &abort, "TIMEOUT", func(int) {}}); n > 0 {
 			i += n - 1
 		} else {
-			c.fail(errSyntax)
+			c.Fail(datatype.ErrSyntax)
 		}
 	}
-	c.fail("ERR FAILOVER requires connected replicas.")
+	c.Fail("ERR FAILOVER requires connected replicas.")
 }
 
 func cmdRole(c *call) { c.reply(arrayOf{"master", 0, arrayOf{}}) }
@@ -223,7 +224,7 @@ func moduleRows() []row {
 			summary: "Always fails, because rldb has no modules.", syntax: syntax}
 	}
 	subs := []row{
-		{name: "list", arity: 2, flags: admin | noscript | anywhere, run: func(c *call) { c.w.Array(0) },
+		{name: "list", arity: 2, flags: admin | noscript | anywhere, run: func(c *call) { c.W.Array(0) },
 			since: "4.0.0", complexity: "O(1)", summary: "Returns an empty list, because rldb has no modules."},
 		refused("load", -3, "4.0.0", "path [arg...]"),
 		refused("loadex", -3, "7.0.0", "path [CONFIG=config{name value}...+] [ARGS=arg...]"),
@@ -234,4 +235,4 @@ func moduleRows() []row {
 		complexity: "Depends on the subcommand.", summary: "A container for module commands."}}
 }
 
-func cmdNoModules(c *call) { c.fail("ERR rldb loads no modules") }
+func cmdNoModules(c *call) { c.Fail("ERR rldb loads no modules") }

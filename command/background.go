@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -97,23 +98,23 @@ func (s *Server) large() bool { return s.store.Keys() > manyKeys }
 // job writes the reply to w, or returns an error for the reply. With wait = true, its changes must
 // be committed when it returns.
 func (c *call) runJob(small bool, job job) {
-	if c.inScript() || c.served != nil { // it runs in the background itself
-		if err := job(c.w, true); err != nil {
-			c.failInstead(0, storeError(err))
+	if c.InScript || c.served != nil { // it runs in the background itself
+		if err := job(c.W, true); err != nil {
+			c.FailInstead(0, storeError(err))
 		}
 		return
 	}
 	if small {
-		mark := c.w.Len()
-		err := job(c.w, false)
+		mark := c.W.Len()
+		err := job(c.W, false)
 		if err == nil {
 			return
 		}
 		if !errors.Is(err, replica.ErrWait) {
-			c.failInstead(mark, storeError(err))
+			c.FailInstead(mark, storeError(err))
 			return
 		}
-		c.w.Truncate(mark)
+		c.W.Truncate(mark)
 	}
 	if c.exec != nil {
 		c.exec.runInBackground(job)
@@ -141,8 +142,8 @@ type job func(w *resp.Writer, wait bool) error
 func (s *Server) guarded(name string, do func() error) (err error) {
 	defer func() {
 		p := recover()
-		if r, ok := p.(refusal); ok {
-			err = r.err
+		if _, ok := p.(datatype.TooLarge); ok {
+			err = errValueTooLarge
 		} else if p != nil {
 			s.log.Error("a command panicked", "command", name,
 				"panic", fmt.Sprint(p), "stack", string(debug.Stack()))

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/resp"
@@ -47,11 +47,11 @@ type waiting struct {
 
 // repeated is the command of a client that waits for elements.
 type repeated struct {
-	waitFor
+	datatype.WaitFor
 	call   call
 	proto  int
-	keys   []engine.Key // of the command
-	wishes []wish       // one for each key if it waits for streams, or else nil
+	keys   []engine.Key    // of the command
+	wishes []datatype.Wish // one for each key if it waits for streams, or else nil
 	upTo   engine.Position
 	in     []turn // its places in queues
 
@@ -86,14 +86,7 @@ type queue struct {
 // waiter is a client in a queue.
 type waiter struct {
 	*waiting
-	wish
-}
-
-// wish is what a client wants from a stream. If a client finds nothing, then neither do the others with the same source
-// and the same or a greater ID.
-type wish struct {
-	source string // ">" and the name of a group, or "" for the stream itself
-	after  collection.StreamID
+	datatype.Wish
 }
 
 // turn is the place of a client in a queue.
@@ -115,7 +108,7 @@ func (w *waits) join(x *waiting) {
 	w.of[x.cl.s.ID()] = x
 	if a := x.again; a != nil {
 		a.running = true
-		for i := range a.first {
+		for i := range a.First {
 			w.enqueue(x, i)
 		}
 	}
@@ -154,13 +147,13 @@ func (w *waits) has(x *waiting) bool {
 // enqueue adds a client to the queue of its i-th key. The caller must hold mu.
 func (w *waits) enqueue(x *waiting, i int) {
 	a := x.again
-	q := w.queueAt(placeAt(&a.keys[i], a.kind))
+	q := w.queueAt(placeAt(&a.keys[i], a.Kind))
 	if last := q.Back(); last != nil && last.Value.(waiter).waiting == x {
 		return // the command names the key twice
 	}
 	entry := waiter{waiting: x}
 	if a.wishes != nil {
-		entry.wish = a.wishes[i]
+		entry.Wish = a.wishes[i]
 	}
 	a.in = append(a.in, turn{q, q.PushBack(entry)})
 }
@@ -338,7 +331,7 @@ func (w *waits) census() (timed, keys, untilGone int) {
 		}
 		for _, t := range x.again.in {
 			key := place{database: t.q.at.database, name: t.q.at.name} // of any type
-			ends[key] = ends[key] || x.again.gone != ""
+			ends[key] = ends[key] || x.again.Gone != ""
 		}
 	}
 	for _, yes := range ends {

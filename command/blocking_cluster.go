@@ -170,8 +170,8 @@ func (k *waker) startInCluster() {
 // decideInCluster follows a run of the command. The client cannot be taken yet, because the run may not count. But its
 // time cannot be up meanwhile: see waits.end.
 func (k *waker) decideInCluster(t *replica.Txn) {
-	k.late = !k.idle && !k.srv.waits.has(k.x.waiting)
-	if k.idle || k.late {
+	k.late = !k.Idle && !k.srv.waits.has(k.x.waiting)
+	if k.Idle || k.late {
 		t.Abandon()
 	}
 	if k.late {
@@ -185,12 +185,12 @@ func (k *waker) ranInCluster() {
 	if err != nil {
 		text := k.srv.unmet(err, &k.txn, k.call.s.TLS())
 		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN")
-		k.idle, k.late, k.unsure = passes, false, true
+		k.Idle, k.late, k.unsure = passes, false, true
 		if passes {
 			k.line = nil // the others would fail too. The next poll tries again
 		}
 	}
-	if !k.idle && !k.late {
+	if !k.Idle && !k.late {
 		k.won = w.take(k.x.waiting)
 		k.late = !k.won
 	}
@@ -202,7 +202,7 @@ func (k *waker) ranInCluster() {
 	case q == nil:
 	case k.unsure:
 		q.idle = 0
-	case k.idle && k.why == pollDue:
+	case k.Idle && k.why == pollDue:
 		q.idle++
 	}
 	w.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/memory"
 	"github.com/rldb/rldb/record"
@@ -275,7 +276,7 @@ type remoteLeader struct {
 
 func (r remoteLeader) Start(x *coordinator.Call) {
 	x.Txn.Begin(x.Step)
-	idle := served{call: &call{w: resp.NewWriter(2, nil)}, waits: &waitFor{kind: record.List, timeout: r.remembers}}
+	idle := served{call: &call{Call: datatype.Call{W: resp.NewWriter(2, nil)}}, waits: &datatype.WaitFor{Kind: record.List, Timeout: r.remembers}}
 	x.Txn.Finish(cmp.Or(r.err, x.Command.Ran(idle.result(nil))), 0, 0)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
@@ -34,7 +35,7 @@ type waker struct {
 	request coordinator.Call // in a cluster
 	unsure  bool             // the leader may not wake this node when elements arrive
 
-	woken
+	datatype.Woken
 	events events
 	won    bool // the command has found something, and its client gets the reply
 	late   bool // the command has found something, but its client has gone
@@ -55,14 +56,6 @@ const (
 	lookAgain
 	pollDue
 )
-
-// woken is what a command must know that runs again after a wait.
-type woken struct {
-	key  int         // the number of the key that has elements
-	kind record.Type // see waitFor
-	gone string
-	idle bool // the command has found nothing
-}
 
 // wake runs the commands that wait for what a transaction has added. Then it calls then.
 func (s *Server) wake(t *replica.Txn, then func()) {
@@ -195,7 +188,7 @@ func (k *waker) next() bool {
 			k.line = k.line[1:]
 			switch {
 			case w.of[x.cl.s.ID()] != x.waiting: // its wait has ended
-			case k.empty[x.source]:
+			case k.empty[x.Source]:
 			case x.again.running:
 				x.again.miss(k.at)
 			default:
@@ -232,7 +225,7 @@ func (w *waits) lineFor(v visit) []waiter {
 	for e := q.Front(); e != nil; e = e.Next() {
 		line = append(line, e.Value.(waiter))
 	}
-	slices.SortStableFunc(line, func(a, b waiter) int { return a.after.Compare(b.after) })
+	slices.SortStableFunc(line, func(a, b waiter) int { return a.After.Compare(b.After) })
 	return line
 }
 
@@ -243,27 +236,27 @@ func (k *waker) prepare() {
 		k.out = resp.NewWriter(a.proto, nil)
 	}
 	*c = a.call
-	c.w = k.out
-	c.txn = &k.txn
-	c.woken = &k.woken
-	c.wall = time.Now()
-	c.now = k.srv.store.Now(c.wall)
-	c.events = nil
+	c.W = k.out
+	c.Txn = &k.txn
+	c.Woken = &k.Woken
+	c.Wall = time.Now()
+	c.Now = k.srv.store.Now(c.Wall)
+	c.collectEvents(nil)
 	if k.srv.Settings().Events != "" {
-		c.events = &k.events
+		c.collectEvents(&k.events)
 	}
-	k.woken, k.won, k.late = woken{key: -1, kind: k.at.kind, gone: a.gone}, false, false
+	k.Woken, k.won, k.late = datatype.Woken{Key: -1, Kind: k.at.kind, Gone: a.Gone}, false, false
 	k.unsure = false
-	k.txn.Reset(k.srv.store, c.row.mode(c.args), c.now, k)
+	k.txn.Reset(k.srv.store, c.row.mode(c.Args), c.Now, k)
 	for i, key := range a.keys {
-		c.keys = append(c.keys, k.txn.Key(key))
-		if k.key < 0 && string(key.Name) == k.at.name {
-			k.key = i
+		c.Keys = append(c.Keys, k.txn.Key(key))
+		if k.Key < 0 && string(key.Name) == k.at.name {
+			k.Key = i
 		}
 	}
 	c.own(c.touches(c.row))
 	if c.tracks {
-		c.track(c.row, c.keys)
+		c.track(c.row, c.Keys)
 	}
 }
 
@@ -280,38 +273,38 @@ func (k *waker) Decide(t *replica.Txn) {
 		k.decideInCluster(t)
 		return
 	}
-	if k.won && k.idle { // the run before has taken the client, and could not be stored
-		k.idle = false
-		k.x.timedOut(c.w)
+	if k.won && k.Idle { // the run before has taken the client, and could not be stored
+		k.Idle = false
+		k.x.timedOut(c.W)
 	}
-	k.won = k.won || !k.idle && k.srv.waits.take(k.x.waiting)
-	k.late = !k.won && !k.idle
+	k.won = k.won || !k.Idle && k.srv.waits.take(k.x.waiting)
+	k.late = !k.won && !k.Idle
 	if !k.won {
 		t.Abandon()
 	}
-	if !k.won && !k.idle {
+	if !k.won && !k.Idle {
 		c.dropEvents()
 	}
 }
 
 // decideWoken runs the handler of a command again, if its key has the right type.
 func (c *call) decideWoken(t *replica.Txn) {
-	k := c.woken
+	k := c.Woken
 	c.beginEvents(t)
-	c.w.Truncate(0)
-	k.idle, c.failed = false, false
-	if c.exists(k.key) && t.Type(c.keys[k.key]) == k.kind {
+	c.W.Truncate(0)
+	k.Idle, c.Failed = false, false
+	if c.Exists(k.Key) && t.Type(c.Keys[k.Key]) == k.Kind {
 		if err := c.srv.guarded(c.row.full, func() error {
 			c.decide(t)
 			return nil
 		}); err != nil {
 			t.Abandon()
-			c.failInstead(0, storeError(err))
+			c.FailInstead(0, storeError(err))
 		}
 	} else {
-		k.idle = k.gone == ""
-		if !k.idle {
-			c.fail(k.gone)
+		k.Idle = k.Gone == ""
+		if !k.Idle {
+			c.Fail(k.Gone)
 		}
 	}
 }
@@ -335,12 +328,12 @@ func (k *waker) ran() {
 		if k.at.kind != record.Stream { // otherwise all clients are in line already
 			k.todo = slices.Insert(k.todo, 0, visit{at: k.at, why: lookAgain})
 		}
-	case k.idle:
-		k.empty[k.x.source] = true
+	case k.Idle:
+		k.empty[k.x.Source] = true
 	}
 	if k.won {
 		if err := k.txn.Err(); err != nil {
-			k.call.failInstead(0, k.srv.unmet(err, &k.txn, k.call.s.TLS()))
+			k.call.FailInstead(0, k.srv.unmet(err, &k.txn, k.call.s.TLS()))
 		}
 		k.srv.store.Changed(int64(k.txn.Changes()))
 		k.add(k.srv.waits.placesOf(&k.txn))

@@ -47,7 +47,7 @@ func (w *worker) gather(c *call) {
 	}
 	first, second := &a.hints[a.next-1], &a.hints[a.next]
 	inOneSlot := second.key.Slot == c.key.Slot && first.bundles() && second.bundles() && w.srv.coordinator.Logs()
-	if !inOneSlot && (c.database != 0 || !a.beginsLoose(a.next-1)) || !w.mayBundle(c) {
+	if !inOneSlot && (c.Database != 0 || !a.beginsLoose(a.next-1)) || !w.mayBundle(c) {
 		return
 	}
 	if !c.cl.unrestricted() {
@@ -96,7 +96,7 @@ func (b *bundle) add(r *row, args [][]byte, k *engine.Key) {
 func (b *bundle) claim(c *call) {
 	for i := range b.members {
 		m := &b.members[i]
-		c.pos, c.keys = append(c.pos, m.from+m.row.first), append(c.keys, c.txn.Key(b.keyOf(i, c.database)))
+		c.pos, c.Keys = append(c.pos, m.from+m.row.first), append(c.Keys, c.Txn.Key(b.keyOf(i, c.Database)))
 	}
 }
 
@@ -117,20 +117,20 @@ func (b *bundle) flags() (has flag) {
 // next makes the call that of member i.
 func (b *bundle) next(c *call, i int) *member {
 	m := &b.members[i]
-	c.row, c.args, c.keys = m.row, b.words[m.from:m.to], b.keys[i:i+1]
+	c.row, c.Args, c.Keys = m.row, b.words[m.from:m.to], b.keys[i:i+1]
 	return m
 }
 
 // decide runs the members. They share the open collections, unless one of them fails.
 func (b *bundle) decide(c *call, t *replica.Txn) {
-	row, args := c.row, c.args
-	b.keys = c.keys
+	row, args := c.row, c.Args
+	b.keys = c.Keys
 	defer func() {
 		c.row = row
-		c.args = args
-		c.keys = b.keys
-		c.failed = false
-		c.joined = false
+		c.Args = args
+		c.Keys = b.keys
+		c.Failed = false
+		c.InBatch = false
 	}()
 	if t.Logged() {
 		c.followTime(t)
@@ -138,15 +138,15 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 			return
 		}
 		t.Revert()
-		c.w.Truncate(0)
-		c.joined = false
+		c.W.Truncate(0)
+		c.InBatch = false
 	}
 	for i := 0; i < len(b.members) && !t.Again(); i++ {
 		m := b.next(c, i)
-		c.failed, c.hits, c.misses = false, 0, 0
+		c.Failed, c.hits, c.misses = false, 0, 0
 		c.decide(t)
-		m.end = c.w.Len()
-		m.failed = c.failed
+		m.end = c.W.Len()
+		m.failed = c.Failed
 		m.hits = c.hits
 		m.misses = c.misses
 	}
@@ -154,31 +154,31 @@ func (b *bundle) decide(c *call, t *replica.Txn) {
 
 // followTime gives the call the time of its transaction, which the log of a slot moves forward while the call waits.
 func (c *call) followTime(t *replica.Txn) {
-	if t.Now() > c.now {
-		c.now, c.wall = t.Now(), time.Now()
+	if t.Now() > c.Now {
+		c.Now, c.Wall = t.Now(), time.Now()
 	}
 }
 
 // together runs the members, and stores a collection only after the last one in a row that uses it. It returns false if
 // one has failed.
 func (b *bundle) together(c *call, t *replica.Txn) (ok bool) {
-	c.opened, c.joined = c.opened[:0], true
+	c.Opened, c.InBatch = c.Opened[:0], true
 	for i, inRow := 0, 0; i < len(b.members); i, inRow = i+1, inRow+1 {
 		m := b.next(c, i)
-		if inRow%prefetchKeys == 1 && len(c.opened) > 0 {
+		if inRow%prefetchKeys == 1 && len(c.Opened) > 0 {
 			b.expect(c, i)
 		}
-		c.failed = c.failed || t.Corrupt(b.keys[i])
-		if !c.failed {
+		c.Failed = c.Failed || t.Corrupt(b.keys[i])
+		if !c.Failed {
 			c.handle()
 		}
-		m.end, m.failed = c.w.Len(), false
-		goesOn := i+1 < len(b.members) && b.keys[i+1] == b.keys[i] && b.members[i+1].row.has(typed) && !c.mustStore()
-		if !c.failed && !goesOn && len(c.opened) > 0 {
+		m.end, m.failed = c.W.Len(), false
+		goesOn := i+1 < len(b.members) && b.keys[i+1] == b.keys[i] && b.members[i+1].row.has(typed) && !c.MustStore()
+		if !c.Failed && !goesOn && len(c.Opened) > 0 {
 			c.store()
-			c.opened, inRow = c.opened[:0], -1
+			c.Opened, inRow = c.Opened[:0], -1
 		}
-		if c.failed {
+		if c.Failed {
 			return false
 		}
 	}
@@ -187,7 +187,7 @@ func (b *bundle) together(c *call, t *replica.Txn) (ok bool) {
 
 // expect is that of joined.
 func (b *bundle) expect(c *call, i int) {
-	v, ok := c.opened[0].value.(expecter)
+	v, ok := c.Opened[0].Value.(expecter)
 	if !ok {
 		return
 	}
@@ -213,14 +213,14 @@ func (b *bundle) fail(w *resp.Writer) {
 
 // executed records the members after the end of the transaction.
 func (b *bundle) executed(c *call, took time.Duration) {
-	b.keys = c.keys
-	if c.failed {
-		b.fail(c.w)
+	b.keys = c.Keys
+	if c.Failed {
+		b.fail(c.W)
 	}
 	mark := 0
 	for i := range b.members {
 		m := b.next(c, i)
-		c.failed, c.hits, c.misses = m.failed && mark < c.w.Len(), m.hits, m.misses
+		c.Failed, c.hits, c.misses = m.failed && mark < c.W.Len(), m.hits, m.misses
 		c.wk.executed(c, took, mark)
 		mark = m.end
 	}

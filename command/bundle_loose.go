@@ -111,27 +111,27 @@ func (x *started) Prepare(i int) (*replica.Txn, replica.Step) {
 	b, w := x.bundle, x.call.wk
 	m, c := &b.members[i], &w.call
 	c.row = m.row
-	c.args = b.words[m.from:m.to]
-	c.keys = append(c.keys[:0], 0)
+	c.Args = b.words[m.from:m.to]
+	c.Keys = append(c.Keys[:0], 0)
 	c.bundle = nil
-	c.w, c.txn, c.from = x.call.w, w.txn, x.call.w.Len()
-	k := b.keyOf(i, c.database)
-	c.txn.ResetFor(&k, w.srv.store, replica.Write, c.now, (*memberStep)(c))
+	c.W, c.Txn, c.from = x.call.W, w.txn, x.call.W.Len()
+	k := b.keyOf(i, c.Database)
+	c.Txn.ResetFor(&k, w.srv.store, replica.Write, c.Now, (*memberStep)(c))
 	c.own(b.touch)
-	return c.txn, (*memberStep)(c)
+	return c.Txn, (*memberStep)(c)
 }
 
 // Tried implements coordinator.Series.
 func (x *started) Tried(i int, ok bool) {
 	m, c := &x.bundle.members[i], &x.call.wk.call
 	if !ok {
-		c.w.Truncate(c.from)
-	} else if len(c.txn.Marked()) > 0 { // clients have begun to wait after unobserved has looked
-		x.parts.wake = append(x.parts.wake, c.srv.waits.placesOf(c.txn)...)
+		c.W.Truncate(c.from)
+	} else if len(c.Txn.Marked()) > 0 { // clients have begun to wait after unobserved has looked
+		x.parts.wake = append(x.parts.wake, c.srv.waits.placesOf(c.Txn)...)
 	}
-	m.end, m.failed, m.idle = c.w.Len(), c.failed, c.txn.Changes() == 0
+	m.end, m.failed, m.idle = c.W.Len(), c.Failed, c.Txn.Changes() == 0
 	if i == x.Len()-1 {
-		c.txn.Trim()
+		c.Txn.Trim()
 	}
 }
 
@@ -141,10 +141,10 @@ type memberStep call
 // Decide implements replica.Step.
 func (m *memberStep) Decide(t *replica.Txn) {
 	c := (*call)(m)
-	c.w.Truncate(c.from)
-	c.failed = false
+	c.W.Truncate(c.from)
+	c.Failed = false
 	if err := c.decideLate(t); err != nil {
-		c.failInstead(c.from, storeError(err))
+		c.FailInstead(c.from, storeError(err))
 	}
 }
 
@@ -165,14 +165,15 @@ func (x *started) Part(i int) *coordinator.Call {
 	m, c := &b.members[i], &p.call
 	*c = x.call
 	c.row = m.row
-	c.args = b.words[m.from:m.to]
-	c.keys = p.few.keys[:]
+	c.Args = b.words[m.from:m.to]
+	c.Keys = p.few.keys[:]
 	c.bundle = nil
-	c.txn = p.txn
-	c.opened, c.events, c.failed = nil, nil, false
+	c.Txn = p.txn
+	c.Opened, c.Failed = nil, false
+	c.collectEvents(nil)
 	from, written := &x.request, x.request.Written
 	if len(x.shares) == 0 {
-		c.w = resp.NewWriter(c.w.Proto(), nil)
+		c.W = resp.NewWriter(c.W.Proto(), nil)
 		x.parts.add(p)
 	} else {
 		x.handOver(i, p)
@@ -180,9 +181,9 @@ func (x *started) Part(i int) *coordinator.Call {
 			written = c.cl.written
 		}
 	}
-	k := b.keyOf(i, c.database)
-	k.Name = c.args[c.row.first]
-	p.txn.Reset(c.srv.store, c.mode(), c.now, p)
+	k := b.keyOf(i, c.Database)
+	k.Name = c.Args[c.row.first]
+	p.txn.Reset(c.srv.store, c.mode(), c.Now, p)
 	p.txn.Key(k)
 	p.txn.Origin = c.s.ID()
 	p.txn.TouchOnly(b.touch)
@@ -191,8 +192,8 @@ func (x *started) Part(i int) *coordinator.Call {
 		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: written, Anywhere: from.Anywhere,
 		Collections: c.row.has(typed), Exact: c.row.has(anyType), Separate: true,
 	}
-	if from.Overwrite && !x.call.failed { // an overwrite that only sends the record again does not decide
-		c.w.Raw(x.call.w.Bytes()[b.startOf(i):m.end])
+	if from.Overwrite && !x.call.Failed { // an overwrite that only sends the record again does not decide
+		c.W.Raw(x.call.W.Bytes()[b.startOf(i):m.end])
 	}
 	return &p.request
 }
@@ -215,16 +216,16 @@ func (b *bundle) startOf(i int) int {
 // takeParts puts the replies of the parts in the place of those of their members. It needs the session's turn.
 func (x *started) takeParts() {
 	c, b, parts := &x.call, x.bundle, x.parts.all
-	if c.failed {
-		b.fail(c.w)
-		c.failed = false
+	if c.Failed {
+		b.fail(c.W)
+		c.Failed = false
 	}
 	if 4*len(parts) > len(b.members) {
 		c.cl.inflight.unbundled = unbundledCommands
 	}
 	slices.SortFunc(parts, func(p, q *started) int { return p.member - q.member })
-	replies, from := slices.Clone(c.w.Bytes()), 0
-	c.w.Truncate(0)
+	replies, from := slices.Clone(c.W.Bytes()), 0
+	c.W.Truncate(0)
 	for i := range b.members {
 		m := &b.members[i]
 		reply := replies[min(from, len(replies)):min(m.end, len(replies))]
@@ -232,13 +233,13 @@ func (x *started) takeParts() {
 		if len(parts) > 0 && parts[0].member == i {
 			p := &parts[0].call
 			c.wk.ended(p, 0)
-			reply = p.w.Bytes()
-			m.failed = p.failed
+			reply = p.W.Bytes()
+			m.failed = p.Failed
 			m.hits = p.hits
 			m.misses = p.misses
 			parts = parts[1:]
 		}
-		c.w.Raw(reply)
-		m.end = c.w.Len()
+		c.W.Raw(reply)
+		m.end = c.W.Len()
 	}
 }

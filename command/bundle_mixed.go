@@ -96,20 +96,20 @@ func (w *worker) share(c *call) bool {
 func (w *worker) kindOfShare(c *call) looseKind {
 	r := c.row
 	if !r.has(joins) || w.srv.overlapOf(r) == noOverlap || c.cl.tracker.Load() != nil || !w.mayBundle(c) ||
-		wordBytes(c.args) > maxShared || len(c.args) > mostWords/coordinator.MaxParts || r.large(c.args) {
+		wordBytes(c.Args) > maxShared || len(c.Args) > mostWords/coordinator.MaxParts || r.large(c.Args) {
 		return notLoose
 	}
 	if c.key.Name == nil {
-		replica.SetKey(&c.key, c.database, c.args[r.first])
+		replica.SetKey(&c.key, c.Database, c.Args[r.first])
 	}
-	h := hint{row: r, mode: r.mode(c.args), joins: true}
+	h := hint{row: r, mode: r.mode(c.Args), joins: true}
 	switch {
 	case h.bundles() && w.srv.coordinator.Logs():
 		return exactWrite
-	case c.database != 0 || c.view != nil && !c.view.serves(c.key.Slot):
+	case c.Database != 0 || c.view != nil && !c.view.serves(c.key.Slot):
 		return notLoose
 	}
-	return h.plainKind(c.args)
+	return h.plainKind(c.Args)
 }
 
 // has reports whether a key with a hash has a share.
@@ -125,10 +125,10 @@ func (c *call) newShare(kind looseKind) *share {
 		cl.share.ended = cl.share.finish
 	}
 	s := cl.share
-	s.buf, s.args = copyWords(s.buf[:0], s.args[:0], c.args)
-	s.row, s.key, s.wall = c.row, c.key, c.wall
+	s.buf, s.args = copyWords(s.buf[:0], s.args[:0], c.Args)
+	s.row, s.key, s.wall = c.row, c.key, c.Wall
 	s.key.Name = s.args[c.row.first]
-	s.terms = terms{cl.account.Load(), cl.quorum, kind, uint8(c.w.Proto()), c.database, c.touches(c.row), c.row.has(denyoom)}
+	s.terms = terms{cl.account.Load(), cl.quorum, kind, uint8(c.W.Proto()), c.Database, c.touches(c.row), c.row.has(denyoom)}
 	if kind != plainRead {
 		cl.writes()
 	}
@@ -198,12 +198,12 @@ func (w *worker) startMixed(shares []*share, loose looseKind) {
 	}
 	w.begin()
 	c := first.call()
-	c.now, c.txn, c.bundle = w.srv.store.Now(c.wall), w.txn, b
+	c.Now, c.Txn, c.bundle = w.srv.store.Now(c.Wall), w.txn, b
 	c.claim()
 	x := w.newStarted(c)
 	x.shares = append(x.shares, shares...)
 	x.replies = *resp.NewWriter(int(first.terms.proto), x.replies.Bytes()[:0])
-	x.call.w = &x.replies
+	x.call.W = &x.replies
 	w.srv.inFlight.Add(1)
 	panicked := true
 	defer func() {
@@ -223,9 +223,9 @@ func (w *worker) startMixed(shares []*share, loose looseKind) {
 func (s *share) call() *call {
 	c := s.wk.newCall(s.cl, s.args)
 	c.row = s.row
-	c.w = s.later.Writer()
-	c.wall = s.wall
-	c.database = s.terms.database
+	c.W = s.later.Writer()
+	c.Wall = s.wall
+	c.Database = s.terms.database
 	return c
 }
 
@@ -235,8 +235,8 @@ func (x *started) handOver(i int, p *started) {
 	c.s = s.cl.s
 	c.cl = s.cl
 	c.wk = s.wk
-	c.args = s.args
-	c.w = s.later.Writer()
+	c.Args = s.args
+	c.W = s.later.Writer()
 	p.whole = nil
 	p.later = s.later
 	p.ended = p.finish
@@ -252,15 +252,15 @@ func (x *started) leaveMixed() {
 	if !x.uncounted.Swap(true) {
 		defer srv.inFlight.Done()
 	}
-	if len(x.shares) > 1 && (coordinator.IsTooLarge(t.Err()) || t.Err() == nil && c.failed) {
+	if len(x.shares) > 1 && (coordinator.IsTooLarge(t.Err()) || t.Err() == nil && c.Failed) {
 		for i, s := range x.shares { // nothing was applied, perhaps because of only one member
 			if s != nil {
 				srv.coordinator.Start(x.Part(i))
 			}
 		}
 	}
-	if c.failed {
-		b.fail(c.w)
+	if c.Failed {
+		b.fail(c.W)
 	}
 	srv.store.Changed(int64(t.Changes()))
 	for i, s := range slices.Backward(x.shares) { // x may be in use again after the first one
@@ -275,7 +275,7 @@ func (x *started) leaveMixed() {
 		s.hits = m.hits
 		s.misses = m.misses
 		if s.err == nil {
-			s.later.Writer().Raw(c.w.Bytes()[b.startOf(i):m.end])
+			s.later.Writer().Raw(c.W.Bytes()[b.startOf(i):m.end])
 		}
 		s.waited = x.request.Waited
 		if s.err == nil && !m.failed && !m.idle {
@@ -299,9 +299,9 @@ func (s *share) finish() bool {
 		s.part.finish()
 	} else {
 		c := s.call()
-		c.failed, c.hits, c.misses = s.failed, s.hits, s.misses
+		c.Failed, c.hits, c.misses = s.failed, s.hits, s.misses
 		if s.err != nil {
-			c.failInstead(0, w.srv.unmetIn(s.err, s.key.Slot, c.s.TLS()))
+			c.FailInstead(0, w.srv.unmetIn(s.err, s.key.Slot, c.s.TLS()))
 		}
 		w.dependsOn(s.cl, s.pos, s.terms.kind != plainRead)
 		w.executed(c, s.took, 0)

@@ -25,7 +25,7 @@ func TestPanicAtEndOfRound(t *testing.T) {
 		}
 		cl.s.InTurn(func() { // as a round with only this client does
 			c := newWorker(n.srv).newCall(cl, [][]byte{[]byte("GET"), []byte("k")})
-			c.row, c.w, c.key = n.srv.table.all["get"], cl.s.Writer(), replica.KeyOf(c.args[1])
+			c.row, c.W, c.key = n.srv.table.all["get"], cl.s.Writer(), replica.KeyOf(c.Args[1])
 			m := mixer{waiting: []*share{c.newShare(plainRead)}}
 			m.End()
 		})

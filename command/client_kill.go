@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // killFilter selects the clients that CLIENT KILL closes. A client must match all fields that are
@@ -34,16 +35,16 @@ func (f *killFilter) matches(cl *client, now time.Time) bool {
 }
 
 func cmdClientKill(c *call) {
-	if len(c.args) == 3 {
-		if c.kill(killFilter{addr: addressArg(c.args[2])}) == 0 {
-			c.fail("ERR No such client")
+	if len(c.Args) == 3 {
+		if c.kill(killFilter{addr: addressArg(c.Args[2])}) == 0 {
+			c.Fail("ERR No such client")
 			return
 		}
-		c.w.OK()
+		c.W.OK()
 		return
 	}
-	if f := c.killFilter(); !c.failed {
-		c.w.Int(int64(c.kill(f)))
+	if f := c.killFilter(); !c.Failed {
+		c.W.Int(int64(c.kill(f)))
 	}
 }
 
@@ -58,27 +59,27 @@ func addressArg(b []byte) string {
 // killFilter parses the options. MAXAGE is an option of Redis 7.4.
 func (c *call) killFilter() (f killFilter) {
 	f.spare = c.cl
-	c.options(2,
-		"ID", func(i int) { f.id = c.intIn(i, 1, math.MaxInt64, "ERR client-id should be greater than 0") },
+	c.Options(2,
+		"ID", func(i int) { f.id = c.IntIn(i, 1, math.MaxInt64, "ERR client-id should be greater than 0") },
 		"TYPE", func(i int) { f.ofType, f.kind = true, c.clientTypeArg(i) },
-		"ADDR", func(i int) { f.addr = addressArg(c.args[i]) },
-		"LADDR", func(i int) { f.laddr = addressArg(c.args[i]) },
+		"ADDR", func(i int) { f.addr = addressArg(c.Args[i]) },
+		"LADDR", func(i int) { f.laddr = addressArg(c.Args[i]) },
 		"USER", func(i int) {
-			f.account = c.srv.users.Get(string(c.args[i]))
+			f.account = c.srv.users.Get(string(c.Args[i]))
 			if f.account == nil {
-				c.fail("ERR No such user '" + clean(c.args[i]) + "'")
+				c.Fail("ERR No such user '" + datatype.Clean(c.Args[i]) + "'")
 			}
 		},
 		"SKIPME", func(i int) {
 			f.spare = c.cl
-			if c.choice(i, errSyntax, "YES", "NO") == 1 {
+			if c.Choice(i, datatype.ErrSyntax, "YES", "NO") == 1 {
 				f.spare = nil
 			}
 		},
 		"MAXAGE", func(i int) {
-			n := c.intOr(i, "ERR maxage is not an integer or out of range")
+			n := c.IntOr(i, "ERR maxage is not an integer or out of range")
 			if n <= 0 {
-				c.fail("ERR maxage should be greater than 0")
+				c.Fail("ERR maxage should be greater than 0")
 			}
 			f.maxAge = time.Duration(min(n, int64(maxPause/time.Second))) * time.Second
 		})

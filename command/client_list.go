@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // clientType is a type of client for CLIENT LIST and CLIENT KILL.
@@ -25,33 +27,33 @@ func (cl *client) kind() clientType {
 
 // clientTypeArg parses argument i. No client is a replica or a master.
 func (c *call) clientTypeArg(i int) clientType {
-	wrong := "ERR Unknown client type '" + clean(c.args[i]) + "'"
-	return clientType(c.choice(i, wrong, "NORMAL", "PUBSUB", "REPLICA", "SLAVE", "MASTER"))
+	wrong := "ERR Unknown client type '" + datatype.Clean(c.Args[i]) + "'"
+	return clientType(c.Choice(i, wrong, "NORMAL", "PUBSUB", "REPLICA", "SLAVE", "MASTER"))
 }
 
 func cmdClientList(c *call) {
 	all := c.srv.clients.list()
 	switch {
-	case len(c.args) == 2:
-	case len(c.args) == 4 && c.is(2, "TYPE"):
+	case len(c.Args) == 2:
+	case len(c.Args) == 4 && c.Is(2, "TYPE"):
 		kind := c.clientTypeArg(3)
 		all = slices.DeleteFunc(all, func(cl *client) bool { return cl.kind() != kind })
-	case len(c.args) > 3 && c.is(2, "ID"):
+	case len(c.Args) > 3 && c.Is(2, "ID"):
 		all = nil
-		for i := 3; i < len(c.args); i++ {
-			if cl := c.srv.clients.get(c.intOr(i, "ERR Invalid client ID")); cl != nil {
+		for i := 3; i < len(c.Args); i++ {
+			if cl := c.srv.clients.get(c.IntOr(i, "ERR Invalid client ID")); cl != nil {
 				all = append(all, cl)
 			}
 		}
 	default:
-		c.fail(errSyntax)
+		c.Fail(datatype.ErrSyntax)
 	}
 	var text []byte
 	for _, cl := range all {
 		text = c.srv.describeClient(text, cl)
 	}
-	if !c.failed {
-		c.w.Verbatim("txt", string(text))
+	if !c.Failed {
+		c.W.Verbatim("txt", string(text))
 	}
 }
 

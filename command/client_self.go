@@ -1,9 +1,11 @@
 package command
 
+import "github.com/rldb/rldb/command/internal/datatype"
+
 // The subcommands of CLIENT that concern the calling connection.
 
 func cmdClientInfo(c *call) {
-	c.w.Verbatim("txt", string(c.srv.describeClient(nil, c.cl)))
+	c.W.Verbatim("txt", string(c.srv.describeClient(nil, c.cl)))
 }
 
 func cmdClientGetName(c *call) {
@@ -11,43 +13,43 @@ func cmdClientGetName(c *call) {
 	name := c.cl.name
 	c.cl.mu.Unlock()
 	if name == "" {
-		c.w.Null()
+		c.W.Null()
 		return
 	}
-	c.w.BulkString(name)
+	c.W.BulkString(name)
 }
 
 func cmdClientSetName(c *call) {
 	c.nameClient(2)
-	c.ok()
+	c.OK()
 }
 
 func cmdClientSetInfo(c *call) {
 	to := []*string{&c.cl.libName, &c.cl.libVer}
-	option := c.choice(2, "ERR Unrecognized option '"+clean(c.args[2])+"'", "LIB-NAME", "LIB-VER")
-	value := c.args[3]
+	option := c.Choice(2, "ERR Unrecognized option '"+datatype.Clean(c.Args[2])+"'", "LIB-NAME", "LIB-VER")
+	value := c.Args[3]
 	if !validName(value) {
-		c.fail("ERR " + clean(c.args[2]) + " cannot contain spaces, newlines or special characters.")
+		c.Fail("ERR " + datatype.Clean(c.Args[2]) + " cannot contain spaces, newlines or special characters.")
 	}
 	if len(value) > maxClientName {
-		c.fail("ERR " + clean(c.args[2]) + " cannot be longer than 4096 bytes.")
+		c.Fail("ERR " + datatype.Clean(c.Args[2]) + " cannot be longer than 4096 bytes.")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	c.cl.mu.Lock()
 	*to[option] = string(value)
 	c.cl.mu.Unlock()
 	c.cl.weigh()
-	c.w.OK()
+	c.W.OK()
 }
 
 // cmdClientReply replies only to ON, because OFF and SKIP turn off their own reply.
 func cmdClientReply(c *call) {
-	switch c.choice(2, errSyntax, "ON", "OFF", "SKIP") {
+	switch c.Choice(2, datatype.ErrSyntax, "ON", "OFF", "SKIP") {
 	case 0:
 		c.s.ReplyOn()
-		c.w.OK()
+		c.W.OK()
 	case 1:
 		c.s.ReplyOff()
 	case 2:
@@ -56,29 +58,29 @@ func cmdClientReply(c *call) {
 }
 
 // onArg parses argument 2, which must be ON or OFF.
-func (c *call) onArg() bool { return c.choice(2, errSyntax, "ON", "OFF") == 0 }
+func (c *call) onArg() bool { return c.Choice(2, datatype.ErrSyntax, "ON", "OFF") == 0 }
 
 func cmdClientNoTouch(c *call) {
-	if on := c.onArg(); !c.failed {
+	if on := c.onArg(); !c.Failed {
 		c.cl.mark(markNoTouch, on)
-		c.w.OK()
+		c.W.OK()
 	}
 }
 
 func cmdClientNoEvict(c *call) {
-	if on := c.onArg(); !c.failed {
+	if on := c.onArg(); !c.Failed {
 		c.s.SetNoEvict(on)
 		c.cl.mark(markNoEvict, on)
-		c.w.OK()
+		c.W.OK()
 	}
 }
 
 func cmdClientUnblock(c *call) {
 	reason := 0
-	if len(c.args) == 4 {
-		reason = c.choice(3, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR", "TIMEOUT", "ERROR")
+	if len(c.Args) == 4 {
+		reason = c.Choice(3, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR", "TIMEOUT", "ERROR")
 	}
-	if id := c.intArg(2); !c.failed {
-		c.w.Int(int64(bit(c.srv.waits.unblock(id, reason == 1))))
+	if id := c.IntArg(2); !c.Failed {
+		c.W.Int(int64(bit(c.srv.waits.unblock(id, reason == 1))))
 	}
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"slices"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -118,7 +119,7 @@ func clusterRefusedRows() []row {
 func inCluster(run handler) handler {
 	return func(c *call) {
 		if c.view == nil {
-			c.fail("ERR This instance has cluster support disabled")
+			c.Fail("ERR This instance has cluster support disabled")
 			return
 		}
 		run(c)
@@ -126,47 +127,47 @@ func inCluster(run handler) handler {
 }
 
 func cmdClusterRefused(c *call) {
-	c.fail("ERR slots are assigned by the ring; use CLUSTER MEET|FORGET")
+	c.Fail("ERR slots are assigned by the ring; use CLUSTER MEET|FORGET")
 }
 
-func (c *call) unknownNode() { c.fail("ERR Unknown node " + excerpt(c.args[2], 128)) }
+func (c *call) unknownNode() { c.Fail("ERR Unknown node " + datatype.Excerpt(c.Args[2], 128)) }
 
-func cmdClusterKeySlot(c *call) { c.w.Int(int64(replica.KeyIn(c.database, c.args[2]).Slot)) }
+func cmdClusterKeySlot(c *call) { c.W.Int(int64(replica.KeyIn(c.Database, c.Args[2]).Slot)) }
 
 // slotArg returns argument i, the number of a slot.
 func (c *call) slotArg(i int) uint16 {
-	slot := c.intArg(i)
+	slot := c.IntArg(i)
 	if slot < 0 || slot >= ring.Slots {
-		c.fail("ERR Invalid slot")
+		c.Fail("ERR Invalid slot")
 	}
 	return uint16(slot)
 }
 
 func cmdClusterCountKeys(c *call) {
 	slot, n := c.slotArg(2), int64(0)
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	if c.slots().Has(slot) {
 		n = c.srv.store.SlotKeys(slot)
 	}
-	c.w.Int(n)
+	c.W.Int(n)
 }
 
 func cmdClusterGetKeys(c *call) {
-	n, count := c.intArg(2), c.intArg(3)
+	n, count := c.IntArg(2), c.IntArg(3)
 	if n < 0 || n >= ring.Slots || count < 0 {
-		c.fail("ERR Invalid slot or number of keys")
+		c.Fail("ERR Invalid slot or number of keys")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	slot := uint16(n)
 	if !c.slots().Has(slot) {
-		c.w.Array(0)
+		c.W.Array(0)
 		return
 	}
-	srv, now := c.srv, c.now
+	srv, now := c.srv, c.Now
 	c.runJob(min(count, srv.store.SlotKeys(slot)) <= manyKeys, func(w *resp.Writer, wait bool) error {
 		names := []string{}
 		err := srv.store.ScanSlot(slot, int(min(count, 1<<30)), now, wait, func(name []byte, _ record.Type) {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -56,10 +57,10 @@ func (x *changes) end() { x.turn <- struct{}{} }
 // later calls do on a goroutine of its own, unless the command has failed. The client's next command
 // waits for the reply. If do fails, the reply is "ERR " and the error's text.
 func (c *call) later(limit time.Duration, do func(ctx context.Context, w *resp.Writer) error) {
-	if c.inExec {
-		c.fail("ERR CLUSTER " + upper(c.row.name) + " is not allowed in a transaction")
+	if c.InExec {
+		c.Fail("ERR CLUSTER " + upper(c.row.name) + " is not allowed in a transaction")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	srv, name, reply := c.srv, c.row.full, c.s.Later(true)
@@ -93,18 +94,18 @@ func (c *call) change(do func(context.Context) error) {
 
 // force parses the optional word FORCE at position i.
 func (c *call) force(i int) (force bool) {
-	c.options(i, "FORCE", &force)
-	if len(c.args) > i+1 {
-		c.fail(errSyntax)
+	c.Options(i, "FORCE", &force)
+	if len(c.Args) > i+1 {
+		c.Fail(datatype.ErrSyntax)
 	}
 	return force
 }
 
 func cmdClusterJoin(c *call) {
 	force := c.force(3)
-	host, port, found := cutPort(c.args[2])
+	host, port, found := cutPort(c.Args[2])
 	if !found {
-		c.fail("ERR Invalid node address specified: " + excerpt(c.args[2], 128))
+		c.Fail("ERR Invalid node address specified: " + datatype.Excerpt(c.Args[2], 128))
 	}
 	c.join(host, port, force)
 }
@@ -128,7 +129,7 @@ func cutPort(b []byte) (host []byte, port int64, ok bool) {
 	if n := len(host); n > 2 && host[0] == '[' && host[n-1] == ']' {
 		host = host[1 : n-1]
 	}
-	port, ok = parseInt(b[i+1:])
+	port, ok = datatype.ParseInt(b[i+1:])
 	return host, port, ok && validHost(host) && port > 0 && port <= 65535
 }
 
@@ -148,14 +149,14 @@ func validHost(b []byte) bool {
 // cmdClusterMeet is Redis's name for JOIN. redis-cli --cluster add-node sends it to the new node.
 // The bus port is not needed, because the greeting contains it.
 func cmdClusterMeet(c *call) {
-	port := c.intOr(3, "ERR Invalid TCP base port specified: "+excerpt(c.args[3], 128))
-	if len(c.args) == 5 {
-		c.intOr(4, "ERR Invalid TCP bus port specified: "+excerpt(c.args[4], 128))
+	port := c.IntOr(3, "ERR Invalid TCP base port specified: "+datatype.Excerpt(c.Args[3], 128))
+	if len(c.Args) == 5 {
+		c.IntOr(4, "ERR Invalid TCP bus port specified: "+datatype.Excerpt(c.Args[4], 128))
 	}
-	if !validHost(c.args[2]) || port < 1 || port > 65535 {
-		c.fail("ERR Invalid node address specified: " + excerpt(c.args[2], 128) + ":" + excerpt(c.args[3], 128))
+	if !validHost(c.Args[2]) || port < 1 || port > 65535 {
+		c.Fail("ERR Invalid node address specified: " + datatype.Excerpt(c.Args[2], 128) + ":" + datatype.Excerpt(c.Args[3], 128))
 	}
-	c.join(c.args[2], port, false)
+	c.join(c.Args[2], port, false)
 }
 
 func cmdClusterLeave(c *call) {
@@ -164,11 +165,11 @@ func cmdClusterLeave(c *call) {
 }
 
 func cmdClusterForget(c *call) {
-	id := string(c.args[2])
+	id := string(c.Args[2])
 	if id == c.view.Self.ID {
-		c.fail("ERR I tried hard but I can't forget myself...")
+		c.Fail("ERR I tried hard but I can't forget myself...")
 	}
-	if c.view.find(c.args[2]) < 0 {
+	if c.view.find(c.Args[2]) < 0 {
 		c.unknownNode()
 	}
 	cluster := c.srv.cluster
@@ -178,7 +179,7 @@ func cmdClusterForget(c *call) {
 // cmdClusterGreet answers another node that wants to know this one.
 func cmdClusterGreet(c *call) {
 	var words []string
-	for _, a := range c.args[2:] {
+	for _, a := range c.Args[2:] {
 		words = append(words, string(a))
 	}
 	cluster := c.srv.cluster
@@ -196,7 +197,7 @@ func cmdClusterGreet(c *call) {
 func cmdClusterRepair(c *call) {
 	cluster := c.srv.cluster
 	var slots []uint16
-	for i := 2; i < len(c.args); i++ {
+	for i := 2; i < len(c.Args); i++ {
 		slots = append(slots, c.slotArg(i))
 	}
 	slices.Sort(slots)

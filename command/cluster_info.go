@@ -63,7 +63,7 @@ func cmdClusterInfo(c *call) {
 	w.Field("total_cluster_links_buffer_limit_exceeded", 0)
 	w.membership(c.view, f)
 	w.copies()
-	c.w.Verbatim("txt", w.Info())
+	c.W.Verbatim("txt", w.Info())
 }
 
 // membership writes the fields that Redis does not have: the number of members by state, and the

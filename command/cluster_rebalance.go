@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/resp"
 )
@@ -77,8 +78,8 @@ func (b *Rebalance) secondsLeft() int64 {
 
 // cmdClusterRebalance asks the membership for the members' reports, which may take some time.
 func cmdClusterRebalance(c *call) {
-	if !c.is(2, "STATUS") {
-		c.fail(errSyntax)
+	if !c.Is(2, "STATUS") {
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	cluster := c.srv.cluster

@@ -26,7 +26,7 @@ func cmdClusterRecover(c *call) {
 	force := c.force(2)
 	cluster, ok := c.srv.cluster.(Recoverer)
 	if !ok {
-		c.fail("ERR this cluster cannot be recovered")
+		c.Fail("ERR this cluster cannot be recovered")
 	}
 	srv, tls := c.srv, c.s.TLS()
 	c.later(changeTime, func(ctx context.Context, w *resp.Writer) error {

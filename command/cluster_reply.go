@@ -38,10 +38,10 @@ func (s *Server) mode() string {
 
 func cmdClusterMyID(c *call) {
 	if c.view == nil {
-		c.w.BulkString(c.srv.admin.nodeID)
+		c.W.BulkString(c.srv.admin.nodeID)
 		return
 	}
-	c.w.BulkString(c.view.Self.ID)
+	c.W.BulkString(c.view.Self.ID)
 }
 
 // errBlind is the reply to a request for the slot map if this node serves no slots and knows no
@@ -52,12 +52,12 @@ const errBlind = "CLUSTERDOWN This node knows of no member that can serve any sl
 // replySlotMap replies a slot map in the client's protocol. n is the index of its first encoding.
 func (c *call) replySlotMap(n int, create func(tls bool) any) {
 	if v := c.view; v.Cluster != "" && len(v.Members) > 1 && len(v.ranges) == 0 {
-		c.fail(errBlind)
+		c.Fail(errBlind)
 		return
 	}
 	c.follows(true)
-	proto, tls := c.w.Proto(), c.s.TLS()
-	c.w.Raw(c.view.cached(n+bit(proto == 3)+2*bit(tls), func() []byte {
+	proto, tls := c.W.Proto(), c.s.TLS()
+	c.W.Raw(c.view.cached(n+bit(proto == 3)+2*bit(tls), func() []byte {
 		w := resp.NewWriter(proto, nil)
 		writeReply(w, create(tls))
 		return w.Bytes()
@@ -76,7 +76,7 @@ func cmdClusterShards(c *call) {
 func cmdClusterNodes(c *call) {
 	c.follows(false)
 	v, tls := c.view, c.s.TLS()
-	c.w.Verbatim("txt", string(v.cached(encodedNodes+bit(tls), func() []byte { return []byte(v.lines(tls)) })))
+	c.W.Verbatim("txt", string(v.cached(encodedNodes+bit(tls), func() []byte { return []byte(v.lines(tls)) })))
 }
 
 // slotMap returns the reply to CLUSTER SLOTS. Clients that store one role for each node would lose
@@ -234,19 +234,19 @@ func cmdClusterLinks(c *call) {
 
 // cmdClusterReplicas returns an empty list, because every member is a primary.
 func cmdClusterReplicas(c *call) {
-	if c.view.find(c.args[2]) < 0 && string(c.args[2]) != c.view.Self.ID {
+	if c.view.find(c.Args[2]) < 0 && string(c.Args[2]) != c.view.Self.ID {
 		c.unknownNode()
 		return
 	}
-	c.w.Array(0)
+	c.W.Array(0)
 }
 
 func cmdClusterReports(c *call) {
-	switch i := c.view.find(c.args[2]); {
+	switch i := c.view.find(c.Args[2]); {
 	case i >= 0:
-		c.w.Int(int64(c.view.Members[i].Reports))
-	case string(c.args[2]) == c.view.Self.ID:
-		c.w.Int(0)
+		c.W.Int(int64(c.view.Members[i].Reports))
+	case string(c.Args[2]) == c.view.Self.ID:
+		c.W.Int(0)
 	default:
 		c.unknownNode()
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/glob"
 )
 
@@ -38,34 +39,34 @@ func commandRows() []row {
 
 func cmdCommand(c *call) {
 	rows := c.srv.table.rows
-	c.w.Array(len(rows))
+	c.W.Array(len(rows))
 	for _, r := range rows {
 		c.reply(r.describe())
 	}
 }
 
-func cmdCommandCount(c *call) { c.w.Int(int64(len(c.srv.table.rows))) }
+func cmdCommandCount(c *call) { c.W.Int(int64(len(c.srv.table.rows))) }
 
 func cmdCommandInfo(c *call) {
-	if len(c.args) == 2 {
+	if len(c.Args) == 2 {
 		cmdCommand(c)
 		return
 	}
-	c.w.Array(len(c.args) - 2)
-	for _, name := range c.args[2:] {
+	c.W.Array(len(c.Args) - 2)
+	for _, name := range c.Args[2:] {
 		if r := c.srv.table.byFullName(name); r != nil {
 			c.reply(r.describe())
 		} else {
-			c.w.Null()
+			c.W.Null()
 		}
 	}
 }
 
 func cmdCommandDocs(c *call) {
 	rows := c.srv.table.rows
-	if len(c.args) > 2 {
+	if len(c.Args) > 2 {
 		rows = rows[:0:0]
-		for _, name := range c.args[2:] {
+		for _, name := range c.Args[2:] {
 			if r := c.srv.table.byFullName(name); r != nil {
 				rows = append(rows, r)
 			}
@@ -76,18 +77,18 @@ func cmdCommandDocs(c *call) {
 
 func cmdCommandList(c *call) {
 	keep := func(*row) bool { return true }
-	switch n := len(c.args); {
+	switch n := len(c.Args); {
 	case n == 2:
-	case n == 5 && c.is(2, "FILTERBY") && c.is(3, "MODULE"):
+	case n == 5 && c.Is(2, "FILTERBY") && c.Is(3, "MODULE"):
 		keep = func(*row) bool { return false } // there are no modules
-	case n == 5 && c.is(2, "FILTERBY") && c.is(3, "ACLCAT"):
-		category := c.args[4]
+	case n == 5 && c.Is(2, "FILTERBY") && c.Is(3, "ACLCAT"):
+		category := c.Args[4]
 		keep = func(r *row) bool { return r.inCategory(category) }
-	case n == 5 && c.is(2, "FILTERBY") && c.is(3, "PATTERN"):
-		pattern := c.args[4]
+	case n == 5 && c.Is(2, "FILTERBY") && c.Is(3, "PATTERN"):
+		pattern := c.Args[4]
 		keep = func(r *row) bool { return glob.MatchFold(pattern, []byte(r.full)) }
 	default:
-		c.fail(errSyntax)
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	c.reply(c.srv.table.names(keep))
@@ -293,19 +294,19 @@ func (s *keySpec) describe() mapOf {
 
 // keysOf returns the command in the arguments of COMMAND GETKEYS, and its keys.
 func (c *call) keysOf() (r *row, keys [][]byte) {
-	words := c.args[2:]
+	words := c.Args[2:]
 	r, known := c.srv.table.lookup(words)
 	switch {
 	case r == nil || !known:
-		c.fail("ERR Invalid command specified")
+		c.Fail("ERR Invalid command specified")
 	case !r.keyed():
-		c.fail("ERR The command has no key arguments")
+		c.Fail("ERR The command has no key arguments")
 	case !r.arityOK(len(words)):
-		c.fail("ERR Invalid number of arguments specified for command")
+		c.Fail("ERR Invalid number of arguments specified for command")
 	default:
 		pos, ok := r.keyPositions(words, nil)
 		if (!ok || len(pos) == 0) && !r.has(noMandatoryKeys) {
-			c.fail("ERR Invalid arguments specified for command")
+			c.Fail("ERR Invalid arguments specified for command")
 		}
 		for i := 0; ok && i < len(pos); i++ {
 			keys = append(keys, words[pos[i]])
@@ -316,31 +317,31 @@ func (c *call) keysOf() (r *row, keys [][]byte) {
 
 func cmdCommandGetKeys(c *call) {
 	_, keys := c.keysOf()
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	c.w.Array(len(keys))
+	c.W.Array(len(keys))
 	for _, key := range keys {
-		c.w.Bulk(key)
+		c.W.Bulk(key)
 	}
 }
 
 func cmdCommandGetKeysAndFlags(c *call) {
 	r, keys := c.keysOf()
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	parts := r.accesses
-	c.w.Array(len(keys))
+	c.W.Array(len(keys))
 	for i, key := range keys {
-		c.reply(arrayOf{key, simples(accessOf(r, c.args[2:], parts[min(i, len(parts)-1)]))})
+		c.reply(arrayOf{key, simples(accessOf(r, c.Args[2:], parts[min(i, len(parts)-1)]))})
 	}
 }
 
 // accessOf returns the access flags for a command with these words.
 func accessOf(r *row, words [][]byte, access []string) []string {
 	has := func(from int, options ...string) bool {
-		return slices.ContainsFunc(words[from:], func(w []byte) bool { return indexFold(w, options) >= 0 })
+		return slices.ContainsFunc(words[from:], func(w []byte) bool { return datatype.IndexFold(w, options) >= 0 })
 	}
 	switch {
 	case r.name == "set" && !has(3, "GET", "IFEQ", "IFNE", "IFDEQ", "IFDNE"):

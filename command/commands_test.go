@@ -289,13 +289,13 @@ func TestCategoriesOfRows(t *testing.T) {
 		row  row
 		want string
 	}{
-		{row{group: "string", flags: readonly | fast, run: cmdGet}, "[read string fast]"},
-		{row{group: "generic", flags: write, run: cmdGet, cats: "dangerous"}, "[keyspace write slow dangerous]"},
-		{row{group: "generic", flags: noscript, run: cmdGet, cats: "connection"}, "[slow connection]"},
-		{row{group: "scripting", flags: readonly, run: cmdGet}, "[slow scripting]"},
+		{row{group: "string", flags: readonly | fast, run: cmdPing}, "[read string fast]"},
+		{row{group: "generic", flags: write, run: cmdPing, cats: "dangerous"}, "[keyspace write slow dangerous]"},
+		{row{group: "generic", flags: noscript, run: cmdPing, cats: "connection"}, "[slow connection]"},
+		{row{group: "scripting", flags: readonly, run: cmdPing}, "[slow scripting]"},
 		{row{group: "connection", sub: []row{{}}}, "[slow]"},
-		{row{group: "server", flags: admin | fast, run: cmdGet, cats: "@keyspace @dangerous"}, "[keyspace admin fast dangerous]"},
-		{row{group: "pubsub", flags: pubsub | blocking, run: cmdGet}, "[pubsub slow blocking]"},
+		{row{group: "server", flags: admin | fast, run: cmdPing, cats: "@keyspace @dangerous"}, "[keyspace admin fast dangerous]"},
+		{row{group: "pubsub", flags: pubsub | blocking, run: cmdPing}, "[pubsub slow blocking]"},
 	} {
 		if got := fmt.Sprint(tc.row.categories()); got != tc.want {
 			t.Errorf("%+v: %s, want %s", tc.row.flagWords(), got, tc.want)

@@ -5,41 +5,42 @@ import (
 	"slices"
 
 	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/replication/coordinator"
 )
 
 // cmdPing implements PING. If a RESP2 client has subscriptions, the reply has the form of a
 // message, because the client could not distinguish other replies from messages.
 func cmdPing(c *call) {
-	if len(c.args) > 2 {
-		c.arityError()
+	if len(c.Args) > 2 {
+		c.Fail(datatype.WrongArity(c.row.full))
 		return
 	}
-	if c.w.Proto() == 2 && c.cl.subscriptions() > 0 {
-		c.reply(arrayOf{"pong", c.optionalArg(1)})
+	if c.W.Proto() == 2 && c.cl.subscriptions() > 0 {
+		c.reply(arrayOf{"pong", c.OptionalArg(1)})
 		return
 	}
-	if len(c.args) == 2 {
-		c.w.Bulk(c.args[1])
+	if len(c.Args) == 2 {
+		c.W.Bulk(c.Args[1])
 		return
 	}
-	c.w.Status("PONG")
+	c.W.Status("PONG")
 }
 
-func cmdEcho(c *call) { c.w.Bulk(c.args[1]) }
+func cmdEcho(c *call) { c.W.Bulk(c.Args[1]) }
 
-func cmdOK(c *call) { c.w.OK() }
+func cmdOK(c *call) { c.W.OK() }
 
 // cmdReadOnly changes nothing. But only clients that use slot maps send READONLY.
 func cmdReadOnly(c *call) {
 	if c.srv.cluster != nil {
 		c.follows(true)
 	}
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdQuit(c *call) {
-	c.w.OK()
+	c.W.OK()
 	c.s.CloseSoon()
 }
 
@@ -60,7 +61,7 @@ func cmdReset(c *call) {
 	cl.mark(markNoTouch, false)
 	c.stopTracking()
 	cl.login(c.srv.users.Default, c.srv.users.Open())
-	c.w.Status("RESET")
+	c.W.Status("RESET")
 }
 
 // switchProto changes the protocol of the connection. Pending messages are encoded in the old
@@ -97,11 +98,11 @@ func (cl *client) setName(name string) {
 
 // nameClient sets the client's name to argument i.
 func (c *call) nameClient(i int) {
-	switch name := c.args[i]; {
+	switch name := c.Args[i]; {
 	case !validName(name):
-		c.fail("ERR Client names cannot contain spaces, newlines or special characters.")
+		c.Fail("ERR Client names cannot contain spaces, newlines or special characters.")
 	case len(name) > maxClientName:
-		c.fail(errClientNameLong)
+		c.Fail(errClientNameLong)
 	default:
 		c.cl.setName(string(name))
 	}
@@ -117,21 +118,21 @@ const (
 )
 
 func cmdAuth(c *call) {
-	name, password := []byte(acl.Default), c.args[len(c.args)-1]
-	switch len(c.args) {
+	name, password := []byte(acl.Default), c.Args[len(c.Args)-1]
+	switch len(c.Args) {
 	case 2:
 		if c.srv.users.Default.User().NoPass {
-			c.fail(errNoPassword)
+			c.Fail(errNoPassword)
 			return
 		}
 	case 3:
-		name = c.args[1]
+		name = c.Args[1]
 	default:
-		c.fail(errSyntax)
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	c.authenticate(name, password)
-	c.ok()
+	c.OK()
 }
 
 // authenticate logs the client in. If it fails, it changes nothing.
@@ -142,8 +143,8 @@ func (c *call) authenticate(name, password []byte) {
 		u = cmp.Or(a.User(), u)
 	}
 	if !u.Accepts(password) {
-		c.logDenial(acl.Denial{Reason: acl.DeniedLogin, Context: c.logContext(), Object: string(c.args[0]), User: string(name)})
-		c.fail(errWrongPass)
+		c.logDenial(acl.Denial{Reason: acl.DeniedLogin, Context: c.logContext(), Object: string(c.Args[0]), User: string(name)})
+		c.Fail(errWrongPass)
 		return
 	}
 	c.cl.login(a, true)
@@ -152,33 +153,33 @@ func (c *call) authenticate(name, password []byte) {
 // cmdHello processes its options in order. Like Redis 7.0, it keeps the effects of the first
 // options if a later one fails.
 func cmdHello(c *call) {
-	proto := c.w.Proto()
-	if len(c.args) > 1 {
-		proto = int(c.intOr(1, "ERR Protocol version is not an integer or out of range"))
+	proto := c.W.Proto()
+	if len(c.Args) > 1 {
+		proto = int(c.IntOr(1, "ERR Protocol version is not an integer or out of range"))
 		if proto != 2 && proto != 3 {
-			c.fail("NOPROTO unsupported protocol version")
+			c.Fail("NOPROTO unsupported protocol version")
 		}
 	}
-	for i := 2; i < len(c.args) && !c.failed; i++ {
-		more := len(c.args) - 1 - i
+	for i := 2; i < len(c.Args) && !c.Failed; i++ {
+		more := len(c.Args) - 1 - i
 		switch {
-		case c.is(i, "AUTH") && more >= 2:
-			c.authenticate(c.args[i+1], c.args[i+2])
+		case c.Is(i, "AUTH") && more >= 2:
+			c.authenticate(c.Args[i+1], c.Args[i+2])
 			i += 2
-		case c.is(i, "SETNAME") && more >= 1:
+		case c.Is(i, "SETNAME") && more >= 1:
 			c.nameClient(i + 1)
 			i++
 		default:
-			c.fail("ERR Syntax error in HELLO option '" + clean(c.args[i]) + "'")
+			c.Fail("ERR Syntax error in HELLO option '" + datatype.Clean(c.Args[i]) + "'")
 		}
 	}
 	if !c.cl.authed && !c.srv.users.Open() {
-		c.fail(errHelloAuth)
+		c.Fail(errHelloAuth)
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	if proto != c.w.Proto() {
+	if proto != c.W.Proto() {
 		c.switchProto(proto)
 	}
 	c.reply(mapOf{"server", "redis", "version", c.srv.Settings().RedisVersion, "proto", proto, "id", c.s.ID(),
@@ -192,7 +193,7 @@ var redacted = []byte("(redacted)")
 // may be a password.
 func (c *call) withoutSecrets() [][]byte {
 	hide := func(secret func(i int) bool) [][]byte {
-		shown := slices.Clone(c.args)
+		shown := slices.Clone(c.Args)
 		for i := range shown {
 			if secret(i) {
 				shown[i] = redacted
@@ -204,26 +205,26 @@ func (c *call) withoutSecrets() [][]byte {
 	case "auth":
 		return hide(func(i int) bool { return i > 0 })
 	case "config|set":
-		return hide(func(i int) bool { return i > 2 && i%2 == 1 && (c.is(i-1, "REQUIREPASS") || c.is(i-1, "MASTERAUTH")) })
+		return hide(func(i int) bool { return i > 2 && i%2 == 1 && (c.Is(i-1, "REQUIREPASS") || c.Is(i-1, "MASTERAUTH")) })
 	case "acl|setuser":
 		return hide(func(i int) bool { return i > 2 })
 	case "hello":
 		return c.helloWithoutSecrets()
 	}
-	return c.args
+	return c.Args
 }
 
 // helloWithoutSecrets parses the options in order, because the name of a client may be AUTH.
 func (c *call) helloWithoutSecrets() [][]byte {
-	shown := slices.Clone(c.args)
+	shown := slices.Clone(c.Args)
 	for i := 2; i < len(shown); i++ {
 		switch {
-		case c.is(i, "AUTH"):
+		case c.Is(i, "AUTH"):
 			for j := i + 1; j <= min(i+2, len(shown)-1); j++ {
 				shown[j] = redacted
 			}
 			i += 2
-		case c.is(i, "SETNAME"):
+		case c.Is(i, "SETNAME"):
 			i++
 		}
 	}

@@ -45,7 +45,7 @@ func clientRows() []row {
 func clientSelfRows() []row {
 	const base = noscript | loading | stale | anywhere
 	return []row{
-		{name: "id", arity: 2, flags: base, run: func(c *call) { c.w.Int(c.s.ID()) },
+		{name: "id", arity: 2, flags: base, run: func(c *call) { c.W.Int(c.s.ID()) },
 			since: "5.0.0", complexity: "O(1)", summary: "Returns the ID of this connection."},
 		{name: "info", arity: 2, flags: base, run: cmdClientInfo, since: "6.2.0", complexity: "O(1)",
 			summary: "Describes this connection."},
@@ -60,7 +60,7 @@ func clientSelfRows() []row {
 			summary: "Turns replies on or off, or skips the next one.", syntax: "on-off-skip(ON|OFF|SKIP)"},
 		{name: "no-touch", arity: 3, flags: base | ours, run: cmdClientNoTouch, since: "7.2.0", complexity: "O(1)",
 			summary: "Says whether the commands of this client count as accesses to keys.", syntax: "enabled(ON|OFF)"},
-		{name: "getredir", arity: 2, flags: base, run: func(c *call) { c.w.Int(c.cl.redirection()) },
+		{name: "getredir", arity: 2, flags: base, run: func(c *call) { c.W.Int(c.cl.redirection()) },
 			since: "6.0.0", complexity: "O(1)", summary: "Returns the client that gets this one's invalidations: 0 for itself, -1 for none."},
 		{name: "trackinginfo", arity: 2, flags: base, run: cmdClientTrackingInfo, since: "6.2.0", complexity: "O(1)",
 			summary: "Shows how this client tracks keys."},

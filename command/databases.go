@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -25,6 +26,11 @@ func databaseRows() []row {
 		{name: "move", arity: 3, flags: write | fast, access: "RW access update", run: cmdMove, target: moveTarget,
 			since: "1.0.0", complexity: "O(N) with a value of N bytes.", syntax: "key db:integer",
 			summary: "Moves a key to another database, if that does not have it."},
+		{name: "copy", arity: -3, flags: write | denyoom, first: 1, last: 2, access: "RO access;OW update",
+			run: cmdCopy, target: copyTarget,
+			since: "6.2.0", complexity: "O(N) with a value of N bytes.",
+			syntax:  "source:key destination:key [DB=destination-db:integer] [REPLACE]",
+			summary: "Copies the value and expiry of a key to another key."},
 	}
 }
 
@@ -35,23 +41,23 @@ func (cl *client) database() uint8 { return uint8(cl.selected.Load()) }
 
 // databaseNamed returns the database with a number, if there is one.
 func databaseNamed(word []byte) (d uint8, ok bool) {
-	n, ok := parseInt(word)
+	n, ok := datatype.ParseInt(word)
 	return uint8(n), ok && n >= 0 && n < replica.Databases
 }
 
 // databaseArg returns argument i, the number of a database. In a cluster it must be 0, unless commands are forwarded.
 func (c *call) databaseArg(i int) uint8 {
-	n := c.intArg(i)
+	n := c.IntArg(i)
 	if n < math.MinInt32 || n > math.MaxInt32 {
-		c.fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
+		c.Fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	}
 	switch {
-	case c.srv.cluster != nil && c.row.full == "copy" && n != int64(c.database):
-		c.fail("ERR Copying to another database is not allowed in cluster mode")
+	case c.srv.cluster != nil && c.row.full == "copy" && n != int64(c.Database):
+		c.Fail("ERR Copying to another database is not allowed in cluster mode")
 	case c.row.full == "select" && !c.srv.maySelect(n):
-		c.fail("ERR SELECT is not allowed in cluster mode")
+		c.Fail("ERR SELECT is not allowed in cluster mode")
 	case n < 0 || n >= replica.Databases:
-		c.fail(errDBIndex)
+		c.Fail(errDBIndex)
 	}
 	return uint8(n)
 }
@@ -61,9 +67,9 @@ func (s *Server) maySelect(database int64) bool {
 }
 
 func cmdSelect(c *call) {
-	if d := c.databaseArg(1); !c.failed {
+	if d := c.databaseArg(1); !c.Failed {
 		c.cl.selected.Store(uint32(d))
-		c.w.OK()
+		c.W.OK()
 	}
 }
 
@@ -133,7 +139,7 @@ func moveTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
 // copyTarget finds the option DB of COPY.
 func copyTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
 	for i := 3; i+1 < len(args); i++ {
-		if equalFold(args[i], "DB") {
+		if datatype.EqualFold(args[i], "DB") {
 			i++
 			if d, ok := databaseNamed(args[i]); ok {
 				selected = d
@@ -145,36 +151,36 @@ func copyTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
 
 func cmdMove(c *call) {
 	if c.srv.cluster != nil {
-		c.fail("ERR MOVE is not allowed in cluster mode")
+		c.Fail("ERR MOVE is not allowed in cluster mode")
 	}
 	c.databaseArg(2)
 	switch {
-	case c.failed:
-	case c.sameKey():
-		c.fail(errSameObject)
-	case !c.exists(0) || c.exists(1):
-		c.w.Int(0)
+	case c.Failed:
+	case c.SameKey():
+		c.Fail(errSameObject)
+	case !c.Exists(0) || c.Exists(1):
+		c.W.Int(0)
 	default:
-		v, _ := c.txn.Get(c.keys[0])
-		c.copyValue(v)
-		c.del(0)
-		c.notify('g', "move_from", 0)
-		c.notify('g', "move_to", 1)
-		c.w.Int(1)
+		v, _ := c.Txn.Get(c.Keys[0])
+		c.CopyValue(v)
+		c.Del(0)
+		c.Notify('g', "move_from", 0)
+		c.Notify('g', "move_to", 1)
+		c.W.Int(1)
 	}
 }
 
 func cmdSwapDB(c *call) {
 	if c.srv.cluster != nil {
-		c.fail("ERR SWAPDB is not allowed in cluster mode")
+		c.Fail("ERR SWAPDB is not allowed in cluster mode")
 	}
-	a := c.intIn(1, math.MinInt32, math.MaxInt32, "ERR invalid first DB index")
-	b := c.intIn(2, math.MinInt32, math.MaxInt32, "ERR invalid second DB index")
+	a := c.IntIn(1, math.MinInt32, math.MaxInt32, "ERR invalid first DB index")
+	b := c.IntIn(2, math.MinInt32, math.MaxInt32, "ERR invalid second DB index")
 	if min(a, b) < 0 || max(a, b) >= replica.Databases {
-		c.fail(errDBIndex)
+		c.Fail(errDBIndex)
 	}
-	if c.failed || a == b {
-		c.ok()
+	if c.Failed || a == b {
+		c.OK()
 		return
 	}
 	srv, store, wake := c.srv, c.srv.store, c.wakesIn(uint8(a), uint8(b))
@@ -195,8 +201,8 @@ func cmdSwapDB(c *call) {
 		w.OK()
 		return nil
 	})
-	if c.inScript() && !c.failed {
-		c.txn.Swapped(uint8(a), uint8(b))
+	if c.InScript && !c.Failed {
+		c.Txn.Swapped(uint8(a), uint8(b))
 	}
 }
 
@@ -240,3 +246,25 @@ func (x anyExists) Decide(t *replica.Txn) {
 
 // Done implements replica.Step.
 func (anyExists) Done(*replica.Txn) {}
+
+const errSameObject = "ERR source and destination objects are the same"
+
+func cmdCopy(c *call) {
+	replace := false
+	c.Options(3, "REPLACE", &replace, "DB", func(i int) { c.databaseArg(i) })
+	switch {
+	case c.Failed:
+	case c.SameKey():
+		c.Fail(errSameObject)
+	case !c.Exists(0):
+		c.Notify('m', "keymiss", 0)
+		c.W.Int(0)
+	case c.Exists(1) && !replace:
+		c.W.Int(0)
+	case c.LeaveToCopy(0):
+	default:
+		c.CopyValue(c.Spread(c.Txn.Type(c.Keys[0]), c.Inlined(0)))
+		c.Notify('g', "copy_to", 1)
+		c.W.Int(1)
+	}
+}

@@ -26,11 +26,11 @@ func debugCommands() []debugCommand {
 		{"ERROR", 1, 1, cmdDebugError, "<text>", "Returns an error with this text."},
 		{"LOADAOF", 0, 0, cmdSave, "", "Makes all data durable. rldb has no copy to load it from."},
 		{"LOG", 1, 1, cmdDebugLog, "<message>", "Writes a message to the log."},
-		{"OBJECT", 1, 1, func(c *call) { c.debugObject(c.args[2]) }, "<key>", "Shows the encoding and the size of a value."},
+		{"OBJECT", 1, 1, func(c *call) { c.debugObject(c.Args[2]) }, "<key>", "Shows the encoding and the size of a value."},
 		{"POPULATE", 1, 3, cmdDebugPopulate, "<count> [<prefix>] [<size>]", "Creates keys with the names prefix:0, prefix:1 and so on."},
-		{"PAUSE-CRON", 1, 1, (*call).ok, "(0|1)", unused + "there is no such timer."},
+		{"PAUSE-CRON", 1, 1, (*call).OK, "(0|1)", unused + "there is no such timer."},
 		{"PROTOCOL", 1, 1, cmdDebugProtocol, "<type>", "Replies a value of a type: " + protocolTypes() + "."},
-		{"QUICKLIST-PACKED-THRESHOLD", 1, 1, (*call).ok, "<size>", unused + "there are no quicklists."},
+		{"QUICKLIST-PACKED-THRESHOLD", 1, 1, (*call).OK, "<size>", unused + "there are no quicklists."},
 		{"RELOAD", 0, 0, cmdSave, "", "Makes all data durable. rldb has no copy to load it from."},
 		{"SET-ACTIVE-EXPIRE", 1, 1, cmdDebugActiveExpire, "(0|1)", "Turns the removal of expired keys in the background off or on."},
 		{"SET-DISABLE-DENY-SCRIPTS", 1, 1, cmdDebugScripts, "(0|1)", "Forbids or allows scripts to call DEBUG."},
@@ -49,42 +49,42 @@ func debugRows() []row {
 func debugHandler() handler {
 	subcommands := debugCommands()
 	return func(c *call) {
-		n := len(c.args) - 2
+		n := len(c.Args) - 2
 		i := slices.IndexFunc(subcommands, func(d debugCommand) bool {
-			return c.is(1, d.name) && n >= d.least && (n <= d.most || d.most < 0)
+			return c.Is(1, d.name) && n >= d.least && (n <= d.most || d.most < 0)
 		})
 		switch {
 		case i >= 0:
 			subcommands[i].run(c)
-		case n == 0 && c.is(1, "HELP"):
+		case n == 0 && c.Is(1, "HELP"):
 			var lines []string
 			for _, d := range subcommands {
 				lines = append(lines, strings.TrimSpace(d.name+" "+d.args), d.help)
 			}
 			writeHelp(c, "debug", lines...)
 		default:
-			c.subcommandError()
+			c.SubcommandError()
 		}
 	}
 }
 
-func cmdDebugError(c *call) { c.w.Error(string(c.args[2])) }
+func cmdDebugError(c *call) { c.W.Error(string(c.Args[2])) }
 
 func cmdDebugLog(c *call) {
-	c.srv.log.Warn("DEBUG LOG", "message", string(c.args[2]))
-	c.w.OK()
+	c.srv.log.Warn("DEBUG LOG", "message", string(c.Args[2]))
+	c.W.OK()
 }
 
 func cmdDebugActiveExpire(c *call) {
-	on, _ := strconv.Atoi(string(c.args[2]))
+	on, _ := strconv.Atoi(string(c.Args[2]))
 	c.srv.store.SetActiveExpire(on != 0)
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdDebugScripts(c *call) {
-	on, _ := strconv.Atoi(string(c.args[2]))
+	on, _ := strconv.Atoi(string(c.Args[2]))
 	c.srv.debugScripts.Store(on != 0)
-	c.w.OK()
+	c.W.OK()
 }
 
 // maxSleep bounds how long the server remembers a client that has disconnected during SLEEP.
@@ -105,14 +105,14 @@ func sleepTime(text string) time.Duration {
 // cmdDebugSleep replies OK after some time. Unlike in Redis, only this client waits. The slow log and
 // LATENCY get the time that it waited.
 func cmdDebugSleep(c *call) {
-	d := sleepTime(string(c.args[2]))
+	d := sleepTime(string(c.Args[2]))
 	switch {
 	case d == 0:
-		c.w.OK()
+		c.W.OK()
 		return
-	case c.inScript(): // nothing is locked
+	case c.InScript: // nothing is locked
 		time.Sleep(d)
-		c.w.OK()
+		c.W.OK()
 		return
 	case c.exec != nil:
 		c.exec.sleep(d)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -86,7 +87,7 @@ func (d *digest) collection(v collection.Value) {
 		}
 	case *collection.SortedSet:
 		for member, score := range v.From(0) {
-			d.add(pairOf(member, appendFloat(nil, score)))
+			d.add(pairOf(member, datatype.AppendFloat(nil, score)))
 		}
 	case *collection.Hash:
 		for field, value := range v.All() {
@@ -125,7 +126,7 @@ func (x *digester) Decide(t *replica.Txn) {
 			case !t.Exists(i):
 				continue
 			case t.Corrupt(i):
-				return errors.New(errDamaged[len("ERR "):])
+				return errors.New(datatype.ErrDamaged[len("ERR "):])
 			case x.named:
 				x.keys[i].next(t.Name(i))
 			}
@@ -164,15 +165,15 @@ func (x *digester) digestsOf(database uint8, names []string) (indexes []int, err
 
 // cmdDebugDigestValue replies a digest for the value of each key.
 func cmdDebugDigestValue(c *call) {
-	if c.inScript() {
-		c.fail(errDigestInScript)
+	if c.InScript {
+		c.Fail(errDigestInScript)
 		return
 	}
 	var names []string
-	for _, name := range c.args[2:] {
+	for _, name := range c.Args[2:] {
 		names = append(names, string(name))
 	}
-	x, database := digester{srv: c.srv}, c.database
+	x, database := digester{srv: c.srv}, c.Database
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		indexes, err := x.digestsOf(database, names)
 		if err != nil {
@@ -196,8 +197,8 @@ const digestAtOnce = 32
 // cmdDebugDigest replies a digest of all databases. It does not lock them, so it is exact only if nobody
 // writes meanwhile.
 func cmdDebugDigest(c *call) {
-	if c.inScript() {
-		c.fail(errDigestInScript)
+	if c.InScript {
+		c.Fail(errDigestInScript)
 		return
 	}
 	srv := c.srv

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -12,7 +13,7 @@ import (
 // debugObject replies what DEBUG OBJECT shows of a key's value. DEBUG has no keys that dispatch knows
 // of, so it runs a transaction of its own.
 func (c *call) debugObject(name []byte) {
-	store, now, key := c.srv.store, c.now, replica.KeyIn(c.database, bytes.Clone(name))
+	store, now, key := c.srv.store, c.Now, replica.KeyIn(c.Database, bytes.Clone(name))
 	c.runJob(true, func(w *resp.Writer, wait bool) error {
 		o, t := new(shownObject), new(replica.Txn)
 		for _, holder := range store.Holders(key.Space) {
@@ -47,7 +48,7 @@ type shownObject struct {
 
 func (o *shownObject) Decide(t *replica.Txn) {
 	if v, ok := t.Get(0); ok {
-		o.encoding, o.size = encodingOf(t.Type(0), v), len(v)
+		o.encoding, o.size = datatype.EncodingOf(t.Type(0), v), len(v)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -16,30 +17,30 @@ const populateAtOnce = 100
 // cmdDebugPopulate creates the strings that do not exist yet.
 func cmdDebugPopulate(c *call) {
 	number := func(i int) int64 {
-		if i >= len(c.args) {
+		if i >= len(c.Args) {
 			return 0
 		}
-		return c.intIn(i, 0, math.MaxInt64, "ERR value is out of range, must be positive")
+		return c.IntIn(i, 0, math.MaxInt64, "ERR value is out of range, must be positive")
 	}
 	count, prefix, size := number(2), "key", number(4)
-	if len(c.args) > 3 {
-		prefix = string(c.args[3])
+	if len(c.Args) > 3 {
+		prefix = string(c.Args[3])
 	}
 	switch {
 	case c.srv.cluster != nil:
-		c.fail("ERR DEBUG POPULATE is not allowed in cluster mode")
+		c.Fail("ERR DEBUG POPULATE is not allowed in cluster mode")
 	case size > c.srv.Settings().MaxBulk:
-		c.fail("ERR the size exceeds proto-max-bulk-len")
+		c.Fail("ERR the size exceeds proto-max-bulk-len")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	srv, database := c.srv, c.database
+	srv, database := c.srv, c.Database
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		var upTo engine.Position
 		for from := int64(0); from < count && !srv.background.ended.Load(); from += populateAtOnce {
 			if srv.outOfMemory(populateAtOnce * size) {
-				w.Error(errOOM)
+				w.Error(datatype.ErrOOM)
 				return nil
 			}
 			p := populator{size: int(size)}

@@ -76,10 +76,10 @@ func protocolTypes() string {
 
 func cmdDebugProtocol(c *call) {
 	for _, v := range protocolValues() {
-		if c.is(2, strings.ToUpper(v.name)) {
-			v.write(c.w)
+		if c.Is(2, strings.ToUpper(v.name)) {
+			v.write(c.W)
 			return
 		}
 	}
-	c.fail("ERR Wrong protocol type name. Please use one of the following: " + protocolTypes())
+	c.Fail("ERR Wrong protocol type name. Please use one of the following: " + protocolTypes())
 }

@@ -1,11 +1,11 @@
 package command
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -15,73 +15,23 @@ import (
 // node the order of all events is that in which the transactions decided, so that it is the order
 // of the changes.
 
-// notify publishes an event of the command's i-th key. class is the letter of the event's class in
-// notify-keyspace-events.
-func (c *call) notify(class byte, name string, i int) {
-	if c.events != nil && c.srv.publishes(class) {
-		c.events.add(event{c.keys[i], name})
-	}
-}
-
-// notifyExpiry publishes that the i-th key has got an expiry, unless it is 0. A time in the past
-// has deleted the key.
-func (c *call) notifyExpiry(expireAt int64, i int) {
-	if expireAt != 0 {
-		c.notify('g', "expire", i)
-		if expireAt <= c.now {
-			c.notify('x', "expired", i)
-		}
-	}
-}
-
-// notifyMoved publishes that a command has only changed when the i-th key expires. A time in the past
-// has deleted the key.
-func (c *call) notifyMoved(expireAt int64, i int) {
-	if expireAt <= c.now {
-		c.notify('g', "del", i)
-		return
-	}
-	c.notify('g', "expire", i)
-}
-
 // publishes reports whether events of a class are published.
 func (s *Server) publishes(class byte) bool {
 	return strings.IndexByte(s.Settings().Events, class) >= 0
 }
 
-// event is something that has happened to a key.
-type event struct {
-	key  int // index in the transaction
-	name string
-}
-
-// events are the keyspace events of a transaction. If its step runs again, it starts again with
-// begin.
+// events are the keyspace events of a transaction. If its step runs again, beginEvents starts the list again.
 type events struct {
-	list   []event
-	own    int     // where those of the running command start
+	datatype.Events
 	notice *notice // on a standalone node, from the decision to the end of the transaction
 }
 
-// add adds an event. Collections are created and deleted after their handler, so the events of that
-// find their places before and after those of other changes of the key.
-func (e *events) add(x event) {
-	same := func(y event) bool { return y.key == x.key && y.name != "keymiss" }
-	at, own := len(e.list), e.list[e.own:]
-	switch x.name {
-	case "new":
-		if i := slices.IndexFunc(own, same); i >= 0 {
-			at = e.own + i
-		}
-	case "del":
-		for at > e.own && !same(e.list[at-1]) {
-			at--
-		}
-		if at == e.own {
-			at = len(e.list)
-		}
+// collectEvents makes the command add its events to e. If e is nil, none are published.
+func (c *call) collectEvents(e *events) {
+	c.events, c.Events = e, nil
+	if e != nil {
+		c.Events = &e.Events
 	}
-	e.list = slices.Insert(e.list, at, x)
 }
 
 // beginEvents starts the list of events when a transaction decides. The first ones are those of the
@@ -92,11 +42,11 @@ func (c *call) beginEvents(t *replica.Txn) {
 	if e == nil {
 		return
 	}
-	e.list, e.own = e.list[:0], 0
+	e.List, e.Own = e.List[:0], 0
 	if !t.Replicated() && t.Writes() && c.srv.publishes('x') {
 		for i := range t.Len() {
 			if t.Lapsed(i) {
-				e.add(event{i, "expired"})
+				e.Add(datatype.Event{Key: i, Name: "expired"})
 			}
 		}
 	}
@@ -105,7 +55,7 @@ func (c *call) beginEvents(t *replica.Txn) {
 // dropEvents drops the events of a transaction that has panicked.
 func (c *call) dropEvents() {
 	if c.events != nil {
-		c.events.list = c.events.list[:0]
+		c.events.List = c.events.List[:0]
 	}
 }
 
@@ -113,7 +63,7 @@ func (c *call) dropEvents() {
 // locked.
 func (c *call) orderEvents(t *replica.Txn) {
 	e := c.events
-	if e == nil || c.srv.coordinator != nil || t.Left() || e.notice == nil && len(e.list) == 0 {
+	if e == nil || c.srv.coordinator != nil || t.Left() || e.notice == nil && len(e.List) == 0 {
 		return
 	}
 	if e.notice == nil {
@@ -126,7 +76,7 @@ func (c *call) orderEvents(t *replica.Txn) {
 // sendEvents publishes the events after the end of the transaction.
 func (c *call) sendEvents(t *replica.Txn) {
 	e := c.events
-	if e == nil || e.notice == nil && len(e.list) == 0 {
+	if e == nil || e.notice == nil && len(e.List) == 0 {
 		return
 	}
 	if e.notice == nil {
@@ -138,13 +88,13 @@ func (c *call) sendEvents(t *replica.Txn) {
 		e.notice.events = e.named(t) // of the last run
 	}
 	c.srv.notices.end(e.notice, c.srv.publishEvent)
-	e.list, e.notice = e.list[:0], nil
+	e.List, e.notice = e.List[:0], nil
 }
 
 func (e *events) named(t *replica.Txn) []keyEvent {
-	all := make([]keyEvent, len(e.list))
-	for i, x := range e.list {
-		all[i] = keyEventOf(t.KeyAt(x.key), x.name)
+	all := make([]keyEvent, len(e.List))
+	for i, x := range e.List {
+		all[i] = keyEventOf(t.KeyAt(x.Key), x.Name)
 	}
 	return all
 }

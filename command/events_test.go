@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rldb/rldb/resp"
 	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/resp"
 )
 
 // everyEvent has all letters of notify-keyspace-events but K.

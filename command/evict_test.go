@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/eviction"
 )
 
@@ -115,7 +116,7 @@ func TestNothingToEvict(t *testing.T) {
 	n.limit("volatile-lru", -300_000)
 	above := &n.srv.evictor.above
 	eventually(t, "the time above the limit counts", above.running)
-	p.play([]exchange{{"SET k v", "-" + errOOM + "\r\n"}, {"EXPIRE large 100", ":1\r\n"}})
+	p.play([]exchange{{"SET k v", "-" + datatype.ErrOOM + "\r\n"}, {"EXPIRE large 100", ":1\r\n"}})
 	eventually(t, "there is room", func() bool { return p.do("SET k v") == "+OK\r\n" })
 	p.play([]exchange{{"EXISTS large", ":0\r\n"}})
 	eventually(t, "the time above the limit ends", func() bool {
@@ -128,7 +129,7 @@ func TestNothingToEvict(t *testing.T) {
 func TestEvictionBoundsTransactions(t *testing.T) {
 	n, p := startCache(t)
 	n.limit("allkeys-lru", 1<<20)
-	if got := p.do(`EVAL "for i = 1, 100 do redis.call('SETRANGE', i, 1000000, 'v') end" 0`); !strings.Contains(got, errOOM) {
+	if got := p.do(`EVAL "for i = 1, 100 do redis.call('SETRANGE', i, 1000000, 'v') end" 0`); !strings.Contains(got, datatype.ErrOOM) {
 		t.Errorf("got %q", got)
 	}
 }

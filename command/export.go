@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
@@ -22,12 +23,12 @@ func exportRows() []row {
 }
 
 func cmdRldbKeys(c *call) {
-	database := uint8(c.intIn(1, 0, replica.Databases-1, "ERR DB index is out of range"))
-	from, count := c.cursorArg(2), c.intIn(3, 1, manyKeys, "ERR the count must be between 1 and 10000")
-	if c.failed {
+	database := uint8(c.IntIn(1, 0, replica.Databases-1, "ERR DB index is out of range"))
+	from, count := c.CursorArg(2), c.IntIn(3, 1, manyKeys, "ERR the count must be between 1 and 10000")
+	if c.Failed {
 		return
 	}
-	store, now := c.srv.store, c.now
+	store, now := c.srv.store, c.Now
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		names, next, err := listKeys(store, replica.Database(database), replica.Cursor(from), int(count), now)
 		if err != nil {
@@ -57,28 +58,28 @@ func listKeys(s *replica.Store, slots *replica.SlotSet, from replica.Cursor, cou
 }
 
 func cmdRldbDump(c *call) {
-	if len(c.args) > 3 {
-		c.arityError()
+	if len(c.Args) > 3 {
+		c.Fail(datatype.WrongArity(c.row.full))
 	}
-	known, version := int64(0), int64(c.txn.Version(c.keys[0]))
-	if len(c.args) == 3 {
-		known = c.intArg(2)
+	known, version := int64(0), int64(c.Txn.Version(c.Keys[0]))
+	if len(c.Args) == 3 {
+		known = c.IntArg(2)
 	}
 	switch {
-	case c.failed:
-	case !c.exists(0):
-		c.w.NullArray()
-	case len(c.args) == 3 && known == version:
-		c.w.Array(1)
-		c.w.Int(version)
-	case !c.leaveToCopy(0):
-		payload, at := rdb.Dump(c.exported(0)), c.expireAt(0)
+	case c.Failed:
+	case !c.Exists(0):
+		c.W.NullArray()
+	case len(c.Args) == 3 && known == version:
+		c.W.Array(1)
+		c.W.Int(version)
+	case !c.LeaveToCopy(0):
+		payload, at := rdb.Dump(c.Export(0)), c.ExpireAt(0)
 		if at != 0 {
-			at = c.toUnix(at)
+			at = c.ToUnix(at)
 		}
-		c.w.Array(3)
-		c.w.Int(version)
-		c.w.Int(at)
-		c.w.Bulk(payload)
+		c.W.Array(3)
+		c.W.Int(version)
+		c.W.Int(at)
+		c.W.Bulk(payload)
 	}
 }

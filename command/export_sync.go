@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/replication/replica"
@@ -34,26 +35,26 @@ const (
 )
 
 func cmdReplConf(c *call) {
-	if len(c.args)%2 == 0 {
-		c.fail(errSyntax)
+	if len(c.Args)%2 == 0 {
+		c.Fail(datatype.ErrSyntax)
 	}
-	for i, to := 1, &c.cl.wishes; i < len(c.args) && !c.failed; i += 2 {
+	for i, to := 1, &c.cl.wishes; i < len(c.Args) && !c.Failed; i += 2 {
 		switch {
-		case c.is(i, "ACK"), c.is(i, "GETACK"):
+		case c.Is(i, "ACK"), c.Is(i, "GETACK"):
 			return // these have no reply
-		case c.is(i, "LISTENING-PORT"):
+		case c.Is(i, "LISTENING-PORT"):
 			to.replica = true
-		case c.is(i, "CAPA"):
-			to.marked = to.marked || c.is(i+1, "EOF")
-		case c.is(i, "RDB-ONLY"):
-			to.replica = to.replica && c.intIn(i+1, 0, 1, "ERR value is out of range, value must between 0 and 1") == 0
-		case c.is(i, "RDB-FILTER-ONLY"):
+		case c.Is(i, "CAPA"):
+			to.marked = to.marked || c.Is(i+1, "EOF")
+		case c.Is(i, "RDB-ONLY"):
+			to.replica = to.replica && c.IntIn(i+1, 0, 1, "ERR value is out of range, value must between 0 and 1") == 0
+		case c.Is(i, "RDB-FILTER-ONLY"):
 			to.functions = true
-		case !c.is(i, "IP-ADDRESS") && !c.is(i, "VERSION"):
-			c.fail("ERR Unrecognized REPLCONF option: " + excerpt(c.args[i], 128))
+		case !c.Is(i, "IP-ADDRESS") && !c.Is(i, "VERSION"):
+			c.Fail("ERR Unrecognized REPLCONF option: " + datatype.Excerpt(c.Args[i], 128))
 		}
 	}
-	c.ok()
+	c.OK()
 }
 
 // transfer is a SYNC under way. It owns a goroutine.
@@ -68,12 +69,12 @@ type transfer struct {
 func cmdSync(c *call) {
 	srv := c.srv
 	if c.cl.wishes.replica {
-		c.fail(errNoReplication)
+		c.Fail(errNoReplication)
 		return
 	}
 	if srv.syncs.Add(1) > maxSyncs {
 		srv.syncs.Add(-1)
-		c.fail(fmt.Sprintf("ERR %d clients are getting an RDB file already", maxSyncs))
+		c.Fail(fmt.Sprintf("ERR %d clients are getting an RDB file already", maxSyncs))
 		return
 	}
 	srv.stats.addSyncs(1)
@@ -190,7 +191,7 @@ func (t *transfer) writeKeys(w *rdb.Writer, database uint8, names []string) erro
 		case len(lines) < 5:
 			err = errors.New(string(lines[0]))
 		default:
-			at, _ := parseInt(lines[2][1:])
+			at, _ := datatype.ParseInt(lines[2][1:])
 			err = w.Key(int(database), []byte(name), at, lines[4][:len(lines[4])-2])
 		}
 		if err != nil {

@@ -86,7 +86,7 @@ func (c *call) follows(library bool) {
 	if !library && x.Library == "" {
 		return
 	}
-	if c.srv.followers.note(x, c.wall) {
+	if c.srv.followers.note(x, c.Wall) {
 		c.srv.cluster.Tell(x)
 	}
 }

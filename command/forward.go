@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
@@ -133,7 +134,7 @@ const (
 // request begins a request with what the other node must know of the client.
 func (c *call) request(l *letter, kind int, database uint8) *letter {
 	l.reset()
-	l.put(kind, c.w.Proto(), int(database), bit(c.cl.marked(markNoTouch)))
+	l.put(kind, c.W.Proto(), int(database), bit(c.cl.marked(markNoTouch)))
 	l.putWord([]byte(c.cl.account.Load().Name))
 	return l
 }
@@ -160,15 +161,15 @@ func (s *Server) putCommand(l *letter, r *row, args [][]byte) {
 // inCluster sets the request for a transaction in a cluster. has are the flags of its commands.
 func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordinator.Command, has flag) {
 	*x = coordinator.Call{}
-	x.Txn = c.txn
+	x.Txn = c.Txn
 	x.Step = step
 	x.Command = command
 	x.Quorum = c.cl.quorum
 	x.Collections, x.Looks = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0
 	x.Exact = has&anyType != 0
-	x.Separate = c.row.has(joins) || c.txn.Len() == 1 && !x.Looks
-	x.Anywhere = c.srv.Settings().Forward || c.txn.Len() > 0 && c.txn.KeyAt(0).Space != 0
-	if c.txn.Writes() {
+	x.Separate = c.row.has(joins) || c.Txn.Len() == 1 && !x.Looks
+	x.Anywhere = c.srv.Settings().Forward || c.Txn.Len() > 0 && c.Txn.KeyAt(0).Space != 0
+	if c.Txn.Writes() {
 		x.Written = c.cl.writes()
 	}
 }
@@ -180,12 +181,12 @@ func (x *started) Words() [][]byte {
 		x.letter = new(letter)
 	}
 	if c.bundle != nil {
-		l := c.request(x.letter, forBundle, c.database)
+		l := c.request(x.letter, forBundle, c.Database)
 		c.bundle.put(l)
 		return l.sealed()
 	}
-	l := c.request(x.letter, forOne, c.database)
-	c.srv.putCommand(l, c.row, c.args)
+	l := c.request(x.letter, forOne, c.Database)
+	c.srv.putCommand(l, c.row, c.Args)
 	return l.sealed()
 }
 
@@ -198,34 +199,34 @@ func (x *started) Ran(result [][]byte) error {
 		return err
 	}
 	// The leader may have reported new elements already, so the client looks once more.
-	c.wait(f)
+	c.beginWait(f)
 	c.srv.waits.miss(c.blocked)
 	return nil
 }
 
 // takeResult makes the result of a command on another node this call's. It returns what the command waits for.
-func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
+func (c *call) takeResult(l *letter) (f datatype.WaitFor, waits bool) {
 	c.dropEvents()
 	c.missed = append(c.missed, l.places()...)
-	c.w.Truncate(0)
-	c.w.Raw(l.word())
-	c.failed = l.flag()
+	c.W.Truncate(0)
+	c.W.Raw(l.word())
+	c.Failed = l.flag()
 	c.hits = int32(l.number())
 	c.misses = int32(l.number())
 	c.versions = c.versions[:0]
-	for i := range l.upTo(len(c.keys)) {
-		k := c.txn.KeyAt(c.keys[i])
+	for i := range l.upTo(len(c.Keys)) {
+		k := c.Txn.KeyAt(c.Keys[i])
 		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, l.number()})
 	}
 	if c.bundle != nil {
-		c.bundle.takeResults(l, c.w.Len())
+		c.bundle.takeResults(l, c.W.Len())
 	}
 	waits = l.flag()
 	if waits {
-		f.kind, f.timeout, f.first = record.Type(l.number()), time.Duration(l.number()), l.upTo(len(c.keys))
-		f.gone, f.args = string(l.word()), l.someWords()
-		if len(f.args) == 0 {
-			f.args = nil
+		f.Kind, f.Timeout, f.First = record.Type(l.number()), time.Duration(l.number()), l.upTo(len(c.Keys))
+		f.Gone, f.Args = string(l.word()), l.someWords()
+		if len(f.Args) == 0 {
+			f.Args = nil
 		}
 	}
 	return f, waits
@@ -234,10 +235,10 @@ func (c *call) takeResult(l *letter) (f waitFor, waits bool) {
 // Words implements coordinator.Command.
 func (k *waker) Words() [][]byte {
 	c := &k.call
-	l := c.request(new(letter), forWoken, c.database)
-	l.put(k.key, int(k.kind))
-	l.putWord([]byte(k.gone))
-	c.srv.putCommand(l, c.row, c.args)
+	l := c.request(new(letter), forWoken, c.Database)
+	l.put(k.Key, int(k.Kind))
+	l.putWord([]byte(k.Gone))
+	c.srv.putCommand(l, c.row, c.Args)
 	return l.sealed()
 }
 
@@ -245,8 +246,8 @@ func (k *waker) Words() [][]byte {
 func (k *waker) Ran(result [][]byte) error {
 	l := openLetter(result)
 	f, waits := k.call.takeResult(&l)
-	k.idle, k.late = waits, false
-	k.unsure = waits && f.timeout == 0 // a leader of an older version forgets this node after 2 s
+	k.Idle, k.late = waits, false
+	k.unsure = waits && f.Timeout == 0 // a leader of an older version forgets this node after 2 s
 	k.add(k.call.missed)
 	k.call.missed = nil
 	return l.end()
@@ -277,7 +278,7 @@ func (x *exec) Words() [][]byte {
 
 // Ran implements coordinator.Command.
 func (x *exec) Ran(words [][]byte) error {
-	l, w := openLetter(words), x.call.w
+	l, w := openLetter(words), x.call.W
 	x.call.dropEvents()
 	x.call.missed = l.places()
 	w.Truncate(x.from)
@@ -302,13 +303,13 @@ func (x *exec) Ran(words [][]byte) error {
 // those of a database other than 0.
 func atLeader(run handler) handler {
 	return func(c *call) {
-		if c.srv.coordinator == nil || c.database == 0 || c.served != nil || c.inScript() {
+		if c.srv.coordinator == nil || c.Database == 0 || c.served != nil || c.InScript {
 			run(c)
 			return
 		}
-		srv, database, r := c.srv, c.database, c.row
+		srv, database, r := c.srv, c.Database, c.row
 		l := c.request(new(letter), forDatabase, database)
-		_, args := copyWords(nil, nil, c.args)
+		_, args := copyWords(nil, nil, c.Args)
 		srv.putCommand(l, c.row, args)
 		c.runJob(false, func(w *resp.Writer, _ bool) error { return srv.askLeader(w, r, database, l.sealed()) })
 	}

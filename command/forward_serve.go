@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
@@ -27,9 +28,9 @@ type served struct {
 	from    ring.ID
 	done    func(result [][]byte, pos engine.Position, err error)
 
-	woken     woken
-	waits     *waitFor   // the command has found nothing
-	libraries []*library // that differ from this node's
+	woken     datatype.Woken
+	waits     *datatype.WaitFor // the command has found nothing
+	libraries []*library        // that differ from this node's
 
 	memory servedMemory
 }
@@ -49,12 +50,12 @@ var spareServed = sync.Pool{New: func() any { return &served{memory: servedMemor
 // free keeps a simple command's memory after its end. Others may still refer to the client of another one.
 func (x *served) free() {
 	c, m := x.call, x.memory
-	if x.kind == forExec || !c.row.has(joins) || cap(c.w.Bytes()) > keepArgs {
+	if x.kind == forExec || !c.row.has(joins) || cap(c.W.Bytes()) > keepArgs {
 		return
 	}
 	clear(m.bundle.words)
 	m.result.reset()
-	m.reply, m.keys, m.pos = c.w.Bytes()[:0], c.keys[:0], c.pos[:0]
+	m.reply, m.keys, m.pos = c.W.Bytes()[:0], c.Keys[:0], c.pos[:0]
 	*x = served{}
 	x.memory = m
 	spareServed.Put(x)
@@ -69,7 +70,7 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	}
 	c, has := x.call, x.call.flags()
 	if x.kind == forExec || x.kind == forOne && c.row.full != "rldb.dump" { // SYNC needs its dumps, whatever their size
-		c.w.SetLimit(s.replyLimit())
+		c.W.SetLimit(s.replyLimit())
 	}
 	x.from, x.done = b.From, done
 	switch x.kind {
@@ -77,13 +78,13 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 		x.exec.claim(x.exec.part)
 		has = x.exec.flags()
 	case forDatabase:
-		s.claimDatabase(c.txn, c.row, c.database, x)
+		s.claimDatabase(c.Txn, c.row, c.Database, x)
 	default:
 		c.claim()
 	}
 	c.inCluster(&x.request, x, nil, has)
 	x.request.Batch, x.request.Written = b, nil
-	x.request.Overwrite = x.kind == forOne && c.row.isOverwrite(c.args)
+	x.request.Overwrite = x.kind == forOne && c.row.isOverwrite(c.Args)
 	s.coordinator.Start(&x.request)
 }
 
@@ -103,7 +104,7 @@ func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engin
 		x.request.Anywhere = true
 		s.coordinator.Start(&x.request)
 	default:
-		s.store.Start(c.txn, x)
+		s.store.Start(c.Txn, x)
 	}
 }
 
@@ -126,10 +127,14 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	l, x := openLetter(request), spareServed.Get().(*served)
 	c, cl, m := &x.exec.call, &x.client, &x.memory
 	x.kind, x.call, cl.s = l.upTo(forDatabase), c, &x.session
-	*c = call{w: resp.NewWriter(max(l.upTo(3), 2), m.reply), s: cl.s, cl: cl, srv: s, txn: m.txn, served: x,
-		keys: m.keys, pos: m.pos, wall: time.Now(), view: s.topology.Load(), database: uint8(l.upTo(replica.Databases - 1))}
-	c.now = s.store.Now(c.wall)
-	cl.selected.Store(uint32(c.database))
+	*c = call{
+		Call: datatype.Call{Env: &s.env, Txn: m.txn, Keys: m.keys, Wall: time.Now()},
+		s:    cl.s, cl: cl, srv: s, view: s.topology.Load(), pos: m.pos, served: x,
+	}
+	c.W = resp.NewWriter(max(l.upTo(3), 2), m.reply)
+	c.Database = uint8(l.upTo(replica.Databases - 1))
+	c.Now = s.store.Now(c.Wall)
+	cl.selected.Store(uint32(c.Database))
 	cl.mark(markNoTouch, l.flag())
 	account := s.users.Get(string(l.word()))
 	if account == nil {
@@ -137,7 +142,7 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	}
 	cl.account.Store(account)
 	if s.Settings().Events != "" {
-		c.events = &x.exec.events
+		c.collectEvents(&x.exec.events)
 	}
 	if x.kind != forBundle { // a bundle has a list of its own
 		l.words = slices.Clone(l.words)
@@ -147,14 +152,14 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 		x.readExec(&l)
 	case forBundle:
 		c.bundle = &m.bundle
-		c.bundle.read(s, c.database, &l)
-		c.row, c.args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
+		c.bundle.read(s, c.Database, &l)
+		c.row, c.Args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
 	case forWoken:
-		x.woken = woken{key: l.upTo(math.MaxInt32), kind: record.Type(l.number()), gone: string(l.word())}
-		c.woken = &x.woken
+		x.woken = datatype.Woken{Key: l.upTo(math.MaxInt32), Kind: record.Type(l.number()), Gone: string(l.word())}
+		c.Woken = &x.woken
 		fallthrough
 	default:
-		c.row, c.args = x.readCommand(&l)
+		c.row, c.Args = x.readCommand(&l)
 		l.bad = l.bad || c.row.onValues() == (x.kind == forDatabase)
 	}
 	return x, l.end()
@@ -203,7 +208,7 @@ func (x *served) readCommand(l *letter) (*row, [][]byte) {
 // readExec reads what exec.Words has written.
 func (x *served) readExec(l *letter) {
 	e := &x.exec
-	e.call.inExec, e.call.exec, e.call.row = true, e, x.call.srv.table.all["exec"]
+	e.call.InExec, e.call.exec, e.call.row = true, e, x.call.srv.table.all["exec"]
 	e.begun, e.further, e.watched = l.flag(), l.upTo(math.MaxInt32), map[watchedKey]uint64{}
 	for range l.upTo(len(l.words)) {
 		database, version := uint8(l.upTo(replica.Databases-1)), l.number()
@@ -226,20 +231,20 @@ func (x *served) Decide(t *replica.Txn) {
 	case forExec:
 		x.exec.Decide(t)
 	case forWoken:
-		if x.woken.key >= len(c.keys) {
-			c.failInstead(0, storeError(errLetter))
+		if x.woken.Key >= len(c.Keys) {
+			c.FailInstead(0, storeError(errLetter))
 		} else {
 			c.decideWoken(t)
-			if x.woken.idle {
+			if x.woken.Idle {
 				t.Abandon()
-				x.waits = &waitFor{kind: x.woken.kind, timeout: watchPolls * pollEvery} // for so long this node will wake the other
+				x.waits = &datatype.WaitFor{Kind: x.woken.Kind, Timeout: watchPolls * pollEvery} // for so long this node will wake the other
 			}
 		}
 	}
 	if f := x.waits; f != nil {
-		for _, k := range c.keys {
+		for _, k := range c.Keys {
 			key := t.KeyAt(k)
-			c.srv.waits.watch(placeAt(&key, f.kind), x.from)
+			c.srv.waits.watch(placeAt(&key, f.Kind), x.from)
 		}
 	}
 }
@@ -247,8 +252,8 @@ func (x *served) Decide(t *replica.Txn) {
 // Foresee implements exact.Foreseer, for simple writes that look first, and whose end nobody here waits for.
 func (x *served) Foresee() [][]byte {
 	c, r := x.call, &x.request
-	if x.kind != forOne && x.kind != forBundle || !c.row.has(joins) || !c.txn.Writes() || r.Overwrite ||
-		len(c.txn.Marked()) > 0 || c.events != nil {
+	if x.kind != forOne && x.kind != forBundle || !c.row.has(joins) || !c.Txn.Writes() || r.Overwrite ||
+		len(c.Txn.Marked()) > 0 || c.events != nil {
 		return nil
 	}
 	return x.result(nil)
@@ -286,9 +291,9 @@ func (x *served) runOnDatabase() [][]byte {
 		c.row.run(c)
 		return nil
 	}); err != nil {
-		c.failInstead(0, storeError(err))
+		c.FailInstead(0, storeError(err))
 	}
-	return [][]byte{c.w.Bytes()}
+	return [][]byte{c.W.Bytes()}
 }
 
 // result returns what takeResult or exec.Ran reads. It begins with the places at which the command has added elements
@@ -300,24 +305,24 @@ func (x *served) result(added []place) [][]byte {
 		l.put(int(at.database), int(at.kind))
 		l.putWord([]byte(at.name))
 	}
-	l.putWord(c.w.Bytes())
+	l.putWord(c.W.Bytes())
 	if x.kind == forExec {
 		x.putExec(l)
 		return l.sealed()
 	}
 	c.srv.calledElsewhere(c.called)
-	l.put(bit(c.failed), int(c.hits), int(c.misses), len(c.versions))
+	l.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions))
 	for _, v := range c.versions {
 		l.putNumber(v.version)
 	}
 	if c.bundle != nil {
-		c.bundle.putResults(l, c.w.Len())
+		c.bundle.putResults(l, c.W.Len())
 	}
 	l.put(bit(x.waits != nil))
 	if x.waits != nil {
-		l.put(int(x.waits.kind), int(x.waits.timeout), x.waits.first)
-		l.putWord([]byte(x.waits.gone))
-		l.putWords(x.waits.args)
+		l.put(int(x.waits.Kind), int(x.waits.Timeout), x.waits.First)
+		l.putWord([]byte(x.waits.Gone))
+		l.putWords(x.waits.Args)
 	}
 	return l.sealed()
 }
@@ -329,7 +334,7 @@ func (x *served) putExec(l *letter) {
 	} else if e.panicked != nil {
 		failure = storeError(e.panicked)
 	}
-	l.put(bit(e.aborted), min(e.body, e.call.w.Len()), len(e.results))
+	l.put(bit(e.aborted), min(e.body, e.call.W.Len()), len(e.results))
 	l.putWord([]byte(failure))
 	for _, r := range e.results {
 		if e.panicked == nil {

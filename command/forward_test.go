@@ -36,7 +36,7 @@ func FuzzForwarded(f *testing.F) {
 		}
 		all := x.exec.part
 		if x.kind != forExec {
-			all = []queued{{row: x.call.row, args: x.call.args}}
+			all = []queued{{row: x.call.row, args: x.call.Args}}
 		}
 		for _, q := range all {
 			if !q.row.arityOK(len(q.args)) {

@@ -1,19 +1,19 @@
 package command
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
 	"hash/crc64"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/record"
-	"pgregory.net/rapid"
 )
 
 // dumped returns the payload that DUMP returns for a value.
@@ -128,7 +128,7 @@ func TestDumpIsChecked(t *testing.T) {
 // oldPayload returns a payload of version 0.1.0.
 func oldPayload(version byte, kind record.Type, data []byte) string {
 	b := append([]byte{version, byte(kind)}, data...)
-	return string(binary.LittleEndian.AppendUint64(b, crc64.Checksum(b, oldDumpCRC)))
+	return string(binary.LittleEndian.AppendUint64(b, crc64.Checksum(b, crc64.MakeTable(crc64.ECMA))))
 }
 
 func TestRestorePayloads(t *testing.T) {
@@ -222,30 +222,6 @@ func wholeValue(t *testing.T, c *genericConn, key string) (record.Type, []byte) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	kind, x := fillCollection(&v, func(collection.Value) {})
+	kind, x := datatype.FillCollection(&v, func(collection.Value) {})
 	return kind, x.Append(nil)
-}
-
-// FuzzRestore checks that all values which package rdb accepts become intact collections.
-func FuzzRestore(f *testing.F) {
-	log := &rdb.Log{Entries: []rdb.Entry{{ID: rdb.ID{Ms: 1}, Fields: [][]byte{{'f'}, {'v'}}}}, Last: rdb.ID{Ms: 2}, Added: 1,
-		Groups: []rdb.Group{{Name: []byte("g"), Consumers: []rdb.Consumer{{}}, Pending: []rdb.Pending{{ID: rdb.ID{Ms: 1}}}}}}
-	for _, v := range []rdb.Value{{Type: rdb.Stream, Log: log}, {Type: rdb.SortedSet, Items: [][]byte{{'a'}}, Scores: []float64{1}}} {
-		var file bytes.Buffer
-		w := rdb.NewWriter(&file)
-		if err := errors.Join(w.Key(0, nil, 0, rdb.Dump(&v)), w.Close()); err != nil {
-			f.Fatal(err)
-		}
-		f.Add(file.Bytes())
-	}
-	f.Fuzz(func(t *testing.T, file []byte) {
-		parseOldDump(file)
-		k, err := rdb.NewReader(bytes.NewReader(file), func() int64 { return 0 }).Next()
-		if err != nil || k.Empty() || k.Type == rdb.String || k.Type > rdb.Stream {
-			return
-		}
-		if kind, x := fillCollection(&k.Value, func(collection.Value) {}); !isWhole(kind, x.Append(nil)) {
-			t.Errorf("%+v is damaged", k.Value)
-		}
-	})
 }

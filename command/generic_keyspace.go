@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -35,7 +36,7 @@ func keyspaceRows() []row {
 }
 
 func cmdRandomKey(c *call) {
-	store, slots, now := c.srv.store, c.slots(), c.now
+	store, slots, now := c.srv.store, c.slots(), c.Now
 	c.runJob(true, func(w *resp.Writer, wait bool) error {
 		name, ok, err := store.Random(slots, now, wait)
 		switch {
@@ -50,13 +51,13 @@ func cmdRandomKey(c *call) {
 	})
 }
 
-func cmdDBSize(c *call) { c.w.Int(c.srv.store.KeysIn(c.slots())) }
+func cmdDBSize(c *call) { c.W.Int(c.srv.store.KeysIn(c.slots())) }
 
 // cmdFlush deletes the keys of a database, or of all databases. Keys that other clients write
 // meanwhile may remain.
 func cmdFlush(c *call) {
-	if len(c.args) > 2 || len(c.args) == 2 && !c.is(1, "ASYNC") && !c.is(1, "SYNC") {
-		c.fail(errSyntax)
+	if len(c.Args) > 2 || len(c.Args) == 2 && !c.Is(1, "ASYNC") && !c.Is(1, "SYNC") {
+		c.Fail(datatype.ErrSyntax)
 		return
 	}
 	if c.srv.coordinator != nil {
@@ -67,15 +68,15 @@ func cmdFlush(c *call) {
 	store := srv.store
 	slots := c.slots()
 	var upTo engine.Position
-	databases := []uint8{c.database}
+	databases := []uint8{c.Database}
 	if c.row.full == "flushall" {
 		slots, databases = replica.All, databases[:0]
 		for d := range uint8(replica.Databases) {
 			databases = append(databases, d)
 		}
 	}
-	if c.inScript() && c.txn.Borrows(databases) {
-		c.fail("ERR the script has moved a large collection out of a database, which it cannot flush now")
+	if c.InScript && c.Txn.Borrows(databases) {
+		c.Fail("ERR the script has moved a large collection out of a database, which it cannot flush now")
 		return
 	}
 	wake := c.wakesIn(databases...)
@@ -104,8 +105,8 @@ func cmdFlush(c *call) {
 		}
 		return err
 	})
-	if c.inScript() && !c.failed {
-		c.txn.Cleared(databases)
+	if c.InScript && !c.Failed {
+		c.Txn.Cleared(databases)
 	}
 }
 
@@ -113,7 +114,7 @@ func cmdFlush(c *call) {
 // Clients that know no cluster ask only one node, so with forward it covers all slots that this node owns, and all other
 // databases.
 func (c *call) flushCopies() {
-	srv, view, selected := c.srv, c.view, c.database
+	srv, view, selected := c.srv, c.view, c.Database
 	all := c.row.full == "flushall"
 	forwards := srv.Settings().Forward
 	var slots *replica.SlotSet

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strconv"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -66,7 +67,7 @@ func (s *keyScan) writePage() {
 	for _, end := range s.ends {
 		name := s.names[from:end]
 		from = end
-		if !matchesName(s.pattern, name) {
+		if !datatype.MatchesName(s.pattern, name) {
 			continue
 		}
 		before := s.w.Len()
@@ -82,8 +83,8 @@ func (s *keyScan) writePage() {
 func cmdKeys(c *call) {
 	srv := c.srv
 	slots := c.slots()
-	now := c.now
-	pattern := bytes.Clone(c.args[1])
+	now := c.Now
+	pattern := bytes.Clone(c.Args[1])
 	c.runJob(!srv.large(), func(w *resp.Writer, wait bool) error {
 		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: anyKind}
 		mark := w.Len()
@@ -98,22 +99,22 @@ func cmdKeys(c *call) {
 }
 
 func cmdScan(c *call) {
-	from := c.cursorArg(1)
+	from := c.CursorArg(1)
 	count := int64(10)
 	pattern := []byte(nil)
 	kind := anyKind
-	c.options(2, "MATCH", &pattern, "TYPE", func(i int) { kind = kindNamed(c.args[i]) }, "COUNT", func(i int) {
-		count = c.intArg(i)
+	c.Options(2, "MATCH", &pattern, "TYPE", func(i int) { kind = kindNamed(c.Args[i]) }, "COUNT", func(i int) {
+		count = c.IntArg(i)
 		if count < 1 {
-			c.fail(errSyntax)
+			c.Fail(datatype.ErrSyntax)
 		}
 	})
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	srv := c.srv
 	slots := c.slots()
-	now := c.now
+	now := c.Now
 	pattern = bytes.Clone(pattern)
 	c.runJob(count <= manyKeys || !srv.large(), func(w *resp.Writer, wait bool) error {
 		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: kind}
@@ -136,28 +137,10 @@ const anyKind = -1
 // kindNamed returns the type with a name, in any case. For an unknown name it returns a number that
 // no value has as its type.
 func kindNamed(name []byte) int {
-	for kind, known := range typeNames {
+	for kind, known := range datatype.TypeNames {
 		if bytes.EqualFold(name, []byte(known)) {
 			return kind
 		}
 	}
-	return len(typeNames)
-}
-
-// parseCursor parses a cursor as C's strtoul does, which Redis uses: a sign is allowed, a zero byte
-// ends the text, and an empty text is 0.
-func parseCursor(b []byte) (uint64, bool) {
-	b = beforeNUL(b)
-	if len(b) == 0 {
-		return 0, true
-	}
-	sign := b[0]
-	if sign == '+' || sign == '-' {
-		b = b[1:]
-	}
-	n, err := strconv.ParseUint(string(b), 10, 64)
-	if sign == '-' {
-		n = -n
-	}
-	return n, err == nil
+	return len(datatype.TypeNames)
 }

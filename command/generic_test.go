@@ -97,7 +97,8 @@ func TestObject(t *testing.T) {
 		{"OBJECT ENCODING empty", `"embstr"`},
 		{"OBJECT REFCOUNT long", ":1"},
 		{"OBJECT IDLETIME long", ":0"},
-		{"OBJECT FREQ long", "-ERR An LFU maxmemory policy is not selected, access frequency not tracked." + switchingPolicies},
+		{"OBJECT FREQ long", "-ERR An LFU maxmemory policy is not selected, access frequency not tracked." +
+			" Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."},
 		{"OBJECT ENCODING missing", "nil"},
 		{"OBJECT REFCOUNT missing", "nil"},
 		{"OBJECT IDLETIME missing", "nil"},

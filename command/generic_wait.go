@@ -18,8 +18,8 @@ func waitRow() row {
 }
 
 func cmdWait(c *call) {
-	n, timeout := c.intArg(1), c.timeoutArg(2)
-	if c.failed {
+	n, timeout := c.IntArg(1), c.timeoutArg(2)
+	if c.Failed {
 		return
 	}
 	of := c.srv.following(c.cl)
@@ -29,8 +29,8 @@ func cmdWait(c *call) {
 	} else {
 		ended = c.srv.coordinator != nil // the client has written nothing
 	}
-	if n <= int64(have) || ended || c.inExec {
-		c.w.Int(int64(have))
+	if n <= int64(have) || ended || c.InExec {
+		c.W.Int(int64(have))
 		return
 	}
 	c.waitForCopies(of, int(min(n, math.MaxInt32)), timeout)
@@ -52,9 +52,9 @@ func (cl *client) lastWrite() followed {
 
 // timeoutArg returns argument i, a number of milliseconds. It is at most maxPause.
 func (c *call) timeoutArg(i int) time.Duration {
-	ms := c.intOr(i, "ERR timeout is not an integer or out of range")
+	ms := c.IntOr(i, "ERR timeout is not an integer or out of range")
 	if ms < 0 {
-		c.fail("ERR timeout is negative")
+		c.Fail("ERR timeout is negative")
 	}
 	return time.Duration(min(ms, maxPause.Milliseconds())) * time.Millisecond
 }

@@ -18,20 +18,20 @@ func waitAOFRow() row {
 }
 
 func cmdWaitAOF(c *call) {
-	local := c.intArg(1)
+	local := c.IntArg(1)
 	if local < 0 || local > 1 {
-		c.fail("ERR value is out of range, value must between 0 and 1")
+		c.Fail("ERR value is out of range, value must between 0 and 1")
 	}
-	others := c.intIn(2, 0, math.MaxInt64, "ERR value is out of range, must be positive")
+	others := c.IntIn(2, 0, math.MaxInt64, "ERR value is out of range, must be positive")
 	timeout := c.timeoutArg(3)
 	srv := c.srv
 	if local > 0 && !srv.opt.Durable {
-		c.fail("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+		c.Fail("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	if others == 0 || c.inExec {
+	if others == 0 || c.InExec {
 		c.runJob(false, func(w *resp.Writer, _ bool) error {
 			if err := srv.store.Sync(); err != nil {
 				return err

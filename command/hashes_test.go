@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 func TestHashes(t *testing.T) {
@@ -61,27 +63,27 @@ func TestHashesRefuse(t *testing.T) {
 		{"HSET h a x", ":1"},
 		{"HSET h a 1 b", "-ERR wrong number of arguments for 'hset' command"},
 		{"HMSET s a 1 b", "-ERR wrong number of arguments for 'hmset' command"},
-		{"HSET s a 1", "-" + errWrongType},
-		{"HGETALL s", "-" + errWrongType},
-		{"HMGET s a b", "-" + errWrongType},
-		{"HINCRBY s a 1", "-" + errWrongType},
+		{"HSET s a 1", "-" + datatype.ErrWrongType},
+		{"HGETALL s", "-" + datatype.ErrWrongType},
+		{"HMGET s a b", "-" + datatype.ErrWrongType},
+		{"HINCRBY s a 1", "-" + datatype.ErrWrongType},
 		{"HINCRBY s a x", notInt},
 		{"HINCRBY h a 1", "-ERR hash value is not an integer"},
 		{"HINCRBYFLOAT h a 1", "-ERR hash value is not a float"},
 		{"HINCRBYFLOAT s a x", "-ERR value is not a valid float"},
 		{"HRANDFIELD s x", notInt},
 		{"HRANDFIELD s 1 FOO", "-ERR syntax error"},
-		{"HRANDFIELD s", "-" + errWrongType},
+		{"HRANDFIELD s", "-" + datatype.ErrWrongType},
 		{"HRANDFIELD h 4611686018427387904 WITHVALUES", "-ERR value is out of range"},
 		{"HRANDFIELD h -9223372036854775808",
 			"-ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807"},
 		{"HSCAN s x", "-ERR invalid cursor"},
-		{"HSCAN s 0 FOO", "-" + errWrongType},
+		{"HSCAN s 0 FOO", "-" + datatype.ErrWrongType},
 		{"HSCAN h 0 FOO", "-ERR syntax error"},
 		{"HSCAN h 0 COUNT 0", "-ERR syntax error"},
 		{"HSCAN h 0 TYPE hash", "-ERR syntax error"},
-		{"GET h", "-" + errWrongType},
-		{"APPEND h x", "-" + errWrongType},
+		{"GET h", "-" + datatype.ErrWrongType},
+		{"APPEND h x", "-" + datatype.ErrWrongType},
 		{"INCRBY h x", notInt}, // the first error counts
 		{"HGETALL h", `["a" "x"]`},
 	})
@@ -181,7 +183,7 @@ func TestCollectionsKeepTheirExpiry(t *testing.T) {
 		{"RENAME h s", "+OK"},
 		{"HGETALL s", `["b" "2"]`},
 		{"TYPE s", "+hash"},
-		{"SADD s a", "-" + errWrongType},
+		{"SADD s a", "-" + datatype.ErrWrongType},
 		{"SET s x", "+OK"},
 		{"TYPE s", "+string"},
 		{"EXPIRE copy -1", ":1"},
@@ -212,7 +214,7 @@ func TestHashesInTransactions(t *testing.T) {
 		{"HGETALL h", "+QUEUED"},
 		{"HDEL h a", "+QUEUED"},
 		{"EXISTS h", "+QUEUED"},
-		{"EXEC", "[:1 :2 -" + errWrongType + ` ["a" "2"] :1 :0]`},
+		{"EXEC", "[:1 :2 -" + datatype.ErrWrongType + ` ["a" "2"] :1 :0]`},
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
@@ -117,19 +118,22 @@ func (n *stringsNode) do(words ...string) string {
 func (n *stringsNode) run(args [][]byte) []byte {
 	n.w.Truncate(0)
 	c := &n.wk.call
-	*c = call{s: &n.session, w: n.w, args: args, cl: n.cl, wk: n.wk, srv: n.srv, wall: n.now, keys: c.keys[:0], pos: c.pos[:0]}
+	*c = call{
+		Call: datatype.Call{W: n.w, Args: args, Env: &n.srv.env, Wall: n.now, Keys: c.Keys[:0]},
+		s:    &n.session, cl: n.cl, wk: n.wk, srv: n.srv, pos: c.pos[:0],
+	}
 	r, known := n.srv.table.lookup(args)
 	if r == nil || !known || !r.arityOK(len(args)) {
 		n.wk.malformed(c, r, known)
 		return n.w.Bytes()
 	}
 	c.row = r
-	c.now, c.txn = n.wk.srv.store.Now(c.wall), n.wk.txn
+	c.Now, c.Txn = n.wk.srv.store.Now(c.Wall), n.wk.txn
 	c.claim()
-	if c.txn.Len() == 0 {
+	if c.Txn.Len() == 0 {
 		r.run(c)
 	} else {
-		n.srv.store.Do(c.txn)
+		n.srv.store.Do(c.Txn)
 		n.wk.ended(c, 0)
 	}
 	return n.w.Bytes()

@@ -142,19 +142,19 @@ func (f *inflight) lastRead(hash uint64) *started {
 // command instead.
 func (cl *client) admit(x *started) bool {
 	f, c := &cl.inflight, &x.call
-	n, kind := c.txn.Len(), c.srv.overlapOf(c.row)
-	if kind == noOverlap || n == 0 || len(f.keys)+n > maxInflight || wordBytes(c.args) > maxArgBytes || c.row.large(c.args) ||
-		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.args) {
+	n, kind := c.Txn.Len(), c.srv.overlapOf(c.row)
+	if kind == noOverlap || n == 0 || len(f.keys)+n > maxInflight || wordBytes(c.Args) > maxArgBytes || c.row.large(c.Args) ||
+		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.Args) {
 		return false
 	}
 	f.kind = kind
-	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.args), of: x}
+	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.Args), of: x}
 	a.leads = c.srv.coordinator != nil && kind == reading && n == 1
 	if c.bundle != nil {
 		a.loose = c.bundle.loose
 	}
 	for i := range n {
-		a.hash, _ = c.txn.HashAt(i)
+		a.hash, _ = c.Txn.HashAt(i)
 		f.keys = append(f.keys, a)
 	}
 	return true

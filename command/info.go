@@ -76,11 +76,11 @@ func (s *Server) Metrics(r *metrics.Report) {
 
 func cmdInfo(c *call) {
 	asked := map[string]bool{}
-	for _, a := range c.args[1:] {
+	for _, a := range c.Args[1:] {
 		asked[strings.ToLower(string(a[:min(len(a), 32)]))] = true
 	}
 	everything := asked["all"] || asked["everything"]
-	usual := asked["default"] || len(c.args) == 1
+	usual := asked["default"] || len(c.Args) == 1
 	w := infoWriter{Report: new(metrics.Report), srv: c.srv, now: time.Now(), view: c.view}
 	if c.view != nil {
 		w.mine = c.view.mine
@@ -92,7 +92,7 @@ func cmdInfo(c *call) {
 		w.Section(s.title)
 		s.write(&w)
 	}
-	c.w.Verbatim("txt", w.Info())
+	c.W.Verbatim("txt", w.Info())
 }
 
 // humanBytes formats a size as Redis does: 512B, 1.50K, 23.54G.

@@ -50,13 +50,6 @@ func engineStat(st engine.Stats, suffix string) int64 {
 	return 0
 }
 
-func bit(is bool) int {
-	if is {
-		return 1
-	}
-	return 0
-}
-
 func status(ok bool) string {
 	if ok {
 		return "ok"

@@ -3,6 +3,7 @@ package command
 import (
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
@@ -40,7 +41,7 @@ const joinedTime = 100 * time.Microsecond
 func (w *worker) join(c *call) bool {
 	a := &w.ahead
 	row := c.row
-	args := c.args
+	args := c.Args
 	key := c.key
 	if a.next >= len(a.hints) || !a.hints[a.next].joins || !a.hints[a.next-1].joins || key.Name == nil || !w.mayJoin(c) {
 		return false
@@ -48,12 +49,12 @@ func (w *worker) join(c *call) bool {
 	if !c.cl.unrestricted() {
 		a.stopAtDenied(c.cl.user())
 	}
-	first, mark := a.next-1, c.w.Len()
-	c.now = w.srv.store.Now(c.wall)
-	c.txn = w.txn
-	c.joined = true
+	first, mark := a.next-1, c.W.Len()
+	c.Now = w.srv.store.Now(c.Wall)
+	c.Txn = w.txn
+	c.InBatch = true
 	w.joined.call = c
-	for a.next = first; a.next < len(a.hints) && c.w.Len()-mark < mostReplied && !c.w.TooLong() && w.unobserved(); {
+	for a.next = first; a.next < len(a.hints) && c.W.Len()-mark < mostReplied && !c.W.TooLong() && w.unobserved(); {
 		if a.next >= a.ready {
 			w.prefetch()
 		}
@@ -61,15 +62,15 @@ func (w *worker) join(c *call) bool {
 			break
 		}
 	}
-	c.row, c.args, c.joined = row, args, false
-	c.keys, c.failed, c.opened = c.keys[:0], false, c.opened[:0]
+	c.row, c.Args, c.InBatch = row, args, false
+	c.Keys, c.Failed, c.Opened = c.Keys[:0], false, c.Opened[:0]
 	n := a.next - first
 	if n == 0 {
 		a.next++
 		return false
 	}
 	c.s.Skip(n - 1)
-	c.row, c.args = a.hints[a.next-1].row, a.cmds[a.next-1]
+	c.row, c.Args = a.hints[a.next-1].row, a.cmds[a.next-1]
 	w.noteJoined(c, n)
 	return true
 }
@@ -101,21 +102,21 @@ func (w *worker) joinNext(c *call) bool {
 	}
 	for ; ; n = j.ran {
 		j.hints, j.cmds, j.ran = a.hints[a.next:a.next+n], a.cmds[a.next:a.next+n], 0
-		c.from, c.keys = c.w.Len(), append(c.keys[:0], 0)
-		c.txn.ResetFor(&h.key, w.srv.store, h.mode, c.now, j)
+		c.from, c.Keys = c.W.Len(), append(c.Keys[:0], 0)
+		c.Txn.ResetFor(&h.key, w.srv.store, h.mode, c.Now, j)
 		c.own(c.touches(h.row))
-		if w.srv.store.Try(c.txn) && c.txn.Err() == nil && !c.failed {
+		if w.srv.store.Try(c.Txn) && c.Txn.Err() == nil && !c.Failed {
 			break
 		}
-		c.w.Truncate(c.from)
+		c.W.Truncate(c.from)
 		if j.ran == 0 || j.ran == n { // all have run, but they cannot be stored, or not now
 			return false
 		}
 	}
-	w.dependsOn(c.cl, c.txn.Pos(), c.txn.Writes())
-	w.changed += int64(j.ran * c.txn.Changes())
-	if len(c.txn.Marked()) > 0 {
-		w.srv.wake(c.txn, nil) // clients have begun to wait after unobserved has looked
+	w.dependsOn(c.cl, c.Txn.Pos(), c.Txn.Writes())
+	w.changed += int64(j.ran * c.Txn.Changes())
+	if len(c.Txn.Marked()) > 0 {
+		w.srv.wake(c.Txn, nil) // clients have begun to wait after unobserved has looked
 	}
 	for i := range j.ran {
 		j.count(j.hints[i].row)
@@ -142,19 +143,19 @@ func (a *ahead) sameKey() int {
 // Decide implements replica.Step.
 func (j *joined) Decide(t *replica.Txn) {
 	c := j.call
-	c.w.Truncate(c.from)
-	c.opened = c.opened[:0]
-	c.failed = t.Corrupt(0)
+	c.W.Truncate(c.from)
+	c.Opened = c.Opened[:0]
+	c.Failed = t.Corrupt(0)
 	j.ran = 0
 	j.found = t.Exists(0)
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	j.handle()
-	if !c.failed && len(c.opened) > 0 {
+	if !c.Failed && len(c.Opened) > 0 {
 		c.store()
 	}
-	if c.failed {
+	if c.Failed {
 		t.Abandon()
 	}
 }
@@ -164,29 +165,22 @@ func (j *joined) handle() {
 	c := j.call
 	defer c.recover()
 	for i := range j.cmds {
-		c.row, c.args, c.mark = j.hints[i].row, j.cmds[i], c.w.Len()
-		if i%prefetchKeys == 1 && len(c.opened) > 0 {
-			j.expect(c.opened[0], i)
+		c.row, c.Args, c.Mark = j.hints[i].row, j.cmds[i], c.W.Len()
+		if i%prefetchKeys == 1 && len(c.Opened) > 0 {
+			j.expect(c.Opened[0], i)
 		}
 		c.row.run(c)
-		if c.failed {
+		if c.Failed {
 			return
 		}
 		j.ran++
-		if c.w.Len()-c.from >= mostReplied {
+		if c.W.Len()-c.from >= mostReplied {
 			return
 		}
-		if c.mustStore() {
+		if c.MustStore() {
 			return
 		}
 	}
-}
-
-// mustStore reports whether the open collection must be stored before the next command. If its key is gone with its
-// expiry, that command may create another one.
-func (c *call) mustStore() bool {
-	o := c.opened
-	return len(o) > 0 && (isMissing(o[0].kind, o[0].value) && o[0].value.Changed() || c.txn.Collections().Full())
 }
 
 // expecter is a collection that can prepare for the members of the next commands.
@@ -202,8 +196,8 @@ func (r *row) appendMember(to, args [][]byte) [][]byte {
 
 // expect tells a collection which members the commands from the i-th on will use, so that it waits for the
 // memory of all of them at once.
-func (j *joined) expect(o opened, i int) {
-	v, ok := o.value.(expecter)
+func (j *joined) expect(o datatype.Opened, i int) {
+	v, ok := o.Value.(expecter)
 	if !ok {
 		return
 	}
@@ -218,13 +212,6 @@ func (j *joined) expect(o opened, i int) {
 
 // Done implements replica.Step.
 func (j *joined) Done(*replica.Txn) {}
-
-// separate ends the handler of a command that runs together with others. It runs again by itself.
-func (c *call) separate() {
-	if c.joined {
-		c.stop("")
-	}
-}
 
 // count counts a command of the transaction.
 func (j *joined) count(r *row) {

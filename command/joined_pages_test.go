@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/memory"
 )
@@ -84,7 +85,7 @@ func TestMoveToADamagedList(t *testing.T) {
 	e, c := startPaged(t)
 	c.do("RPUSH", "small", "a", "b")
 	e.trouble.Store(missing)
-	if got := c.do("LMOVE", "small", "large", "LEFT", "RIGHT"); got != "-"+errDamaged {
+	if got := c.do("LMOVE", "small", "large", "LEFT", "RIGHT"); got != "-"+datatype.ErrDamaged {
 		t.Errorf("LMOVE to a damaged list replies %s", got)
 	}
 	e.trouble.Store(noTrouble)

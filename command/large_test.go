@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/memory"
 	"github.com/rldb/rldb/record"
@@ -211,7 +212,7 @@ func TestMaxmemoryOfStartedCommands(t *testing.T) {
 			switch got := strings.Trim(c.read(), "[]"); got {
 			case fmt.Sprint(":", size):
 				stored++
-			case "-" + errOOM:
+			case "-" + datatype.ErrOOM:
 			default:
 				t.Errorf("a reply is %.100q", got)
 			}
@@ -238,7 +239,7 @@ func TestMaxmemoryInExec(t *testing.T) {
 	}
 	c.do("GET", "none")
 	stored := fmt.Sprint(":", size, " ")
-	if got, want := c.do("EXEC"), "["+strings.Repeat(stored, 3)+strings.Repeat("-"+errOOM+" ", all-3)+"nil]"; got != want {
+	if got, want := c.do("EXEC"), "["+strings.Repeat(stored, 3)+strings.Repeat("-"+datatype.ErrOOM+" ", all-3)+"nil]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got := c.do("DBSIZE"); got != ":3" {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // latency stores the slow events for LATENCY. For each event it keeps the last latencyKept seconds
@@ -142,19 +144,19 @@ func cmdLatencyLatest(c *call) {
 
 func cmdLatencyHistory(c *call) {
 	history := arrayOf{}
-	for _, x := range c.srv.latency.of(c.args[2]).list {
+	for _, x := range c.srv.latency.of(c.Args[2]).list {
 		history = append(history, arrayOf{x.at, x.ms})
 	}
 	c.reply(history)
 }
 
-func cmdLatencyReset(c *call) { c.w.Int(int64(c.srv.latency.forget(c.args[2:]))) }
+func cmdLatencyReset(c *call) { c.W.Int(int64(c.srv.latency.forget(c.Args[2:]))) }
 
 // cmdLatencyGraph draws a bar for each second, the latest one last.
 func cmdLatencyGraph(c *call) {
-	s := c.srv.latency.of(c.args[2])
+	s := c.srv.latency.of(c.Args[2])
 	if len(s.list) == 0 {
-		c.fail("ERR No samples available for event '" + clean(c.args[2]) + "'")
+		c.Fail("ERR No samples available for event '" + datatype.Clean(c.Args[2]) + "'")
 		return
 	}
 	low, high := s.list[0].ms, s.list[0].ms
@@ -162,25 +164,25 @@ func cmdLatencyGraph(c *call) {
 		low, high = min(low, x.ms), max(high, x.ms)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s - high %d ms, low %d ms (all time high %d ms)\n", c.args[2], high, low, s.worst)
-	now := c.wall.Unix()
+	fmt.Fprintf(&b, "%s - high %d ms, low %d ms (all time high %d ms)\n", c.Args[2], high, low, s.worst)
+	now := c.Wall.Unix()
 	for _, x := range s.list {
 		bar := strings.Repeat("#", max(1, int(50*x.ms/max(high, 1))))
 		fmt.Fprintf(&b, "%10s ago %-50s %d ms\n", time.Duration(max(0, now-x.at))*time.Second, bar, x.ms)
 	}
-	c.w.Verbatim("txt", b.String())
+	c.W.Verbatim("txt", b.String())
 }
 
 func cmdLatencyDoctor(c *call) {
 	set := c.srv.Settings()
 	if set.LatencyThreshold <= 0 {
-		c.w.Verbatim("txt", "Latency monitoring is off: latency-monitor-threshold is 0. Use CONFIG SET to change it "+
+		c.W.Verbatim("txt", "Latency monitoring is off: latency-monitor-threshold is 0. Use CONFIG SET to change it "+
 			"to the number of milliseconds from which a command counts as slow.\n")
 		return
 	}
 	all := c.srv.latency.all()
 	if len(all) == 0 {
-		c.w.Verbatim("txt", fmt.Sprintf("No command has taken %s or longer.\n", set.LatencyThreshold))
+		c.W.Verbatim("txt", fmt.Sprintf("No command has taken %s or longer.\n", set.LatencyThreshold))
 		return
 	}
 	var b strings.Builder
@@ -198,17 +200,17 @@ func cmdLatencyDoctor(c *call) {
 		fmt.Fprintf(&b, "The slow log does not contain all of them. CONFIG SET slowlog-log-slower-than %d changes "+
 			"that.\n", set.LatencyThreshold.Microseconds())
 	}
-	c.w.Verbatim("txt", b.String())
+	c.W.Verbatim("txt", b.String())
 }
 
 // cmdLatencyHistogram replies the number of calls up to each duration. As in Redis, the durations
 // double from 1024 ns on, and steps without further calls are left out.
 func cmdLatencyHistogram(c *call) {
 	var rows []*row
-	if len(c.args) == 2 {
+	if len(c.Args) == 2 {
 		c.srv.table.eachRow(func(r *row) { rows = append(rows, r) })
 	}
-	for _, name := range c.args[2:] {
+	for _, name := range c.Args[2:] {
 		if r := c.srv.table.byFullName(name); r != nil {
 			rows = append(rows, r)
 			if r.table != nil {

@@ -1,16 +1,13 @@
 package command
 
 import (
-	"slices"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 const (
-	wrongType = "-" + errWrongType
+	wrongType = "-" + datatype.ErrWrongType
 )
 
 func TestListElements(t *testing.T) {
@@ -22,16 +19,16 @@ func TestListElements(t *testing.T) {
 		{"LRANGE l -3 4", `["c"]`}, {"LRANGE l 5 100", `["d" "e"]`}, {"LRANGE l -100 0", `["y"]`},
 		{"LRANGE l 3 2", "[]"}, {"LRANGE l 7 9", "[]"}, {"LRANGE no 0 -1", "[]"},
 		{"LRANGE l 9223372036854775807 -9223372036854775808", "[]"},
-		{"LRANGE l x y", "-" + errNotInt},
+		{"LRANGE l x y", "-" + datatype.ErrNotInt},
 		{"LLEN l", ":7"}, {"LLEN no", ":0"},
 		{"LINDEX l 0", `"y"`}, {"LINDEX l -1", `"e"`}, {"LINDEX l 7", "nil"}, {"LINDEX l -8", "nil"},
-		{"LINDEX l x", "-" + errNotInt}, {"LINDEX no x", "nil"},
+		{"LINDEX l x", "-" + datatype.ErrNotInt}, {"LINDEX no x", "nil"},
 		{"LSET l 0 Y", "+OK"}, {"LSET l -1 E", "+OK"}, {"LSET l 7 x", "-ERR index out of range"},
-		{"LSET l x x", "-" + errNotInt}, {"LSET no x x", "-" + errNoKey},
+		{"LSET l x x", "-" + datatype.ErrNotInt}, {"LSET no x x", "-" + datatype.ErrNoKey},
 		{"LINSERT l BEFORE Y x", ":8"}, {"LINSERT l after E f", ":9"}, {"LINSERT l BEFORE nosuch x", ":-1"},
-		{"LINSERT no BEFORE a x", ":0"}, {"LINSERT l UNDER a x", "-" + errSyntax},
+		{"LINSERT no BEFORE a x", ":0"}, {"LINSERT l UNDER a x", "-" + datatype.ErrSyntax},
 		{"LTRIM l 1 -2", "+OK"}, {"LRANGE l 0 -1", `["Y" "z" "a" "b" "c" "d" "E"]`},
-		{"LTRIM l x 0", "-" + errNotInt}, {"LTRIM no 0 0", "+OK"},
+		{"LTRIM l x 0", "-" + datatype.ErrNotInt}, {"LTRIM no 0 0", "+OK"},
 		{"LTRIM l 5 4", "+OK"}, {"EXISTS l", ":0"},
 		{"SET s x", "+OK"}, {"LPUSH s a", wrongType}, {"LPUSHX s a", wrongType}, {"LLEN s", wrongType},
 		{"LINDEX s x", wrongType}, {"LRANGE s 0 0", wrongType}, {"LSET s x x", wrongType},
@@ -52,12 +49,12 @@ func TestListSearch(t *testing.T) {
 			"or use negative to start from the end of the list"},
 		{"LPOS l a RANK -9223372036854775808",
 			"-ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807"},
-		{"LPOS l a RANK x", "-" + errNotInt}, {"LPOS l a COUNT -1", "-ERR COUNT can't be negative"},
-		{"LPOS l a MAXLEN -1", "-ERR MAXLEN can't be negative"}, {"LPOS l a RANK", "-" + errSyntax},
+		{"LPOS l a RANK x", "-" + datatype.ErrNotInt}, {"LPOS l a COUNT -1", "-ERR COUNT can't be negative"},
+		{"LPOS l a MAXLEN -1", "-ERR MAXLEN can't be negative"}, {"LPOS l a RANK", "-" + datatype.ErrSyntax},
 		{"LREM l 2 a", ":2"}, {"LRANGE l 0 -1", `["b" "c" "a" "b"]`},
 		{"RPUSH l b", ":5"}, {"LREM l -2 b", ":2"}, {"LRANGE l 0 -1", `["b" "c" "a"]`},
 		{"RPUSH all a b a a", ":4"}, {"LREM all -9223372036854775808 a", ":3"}, {"LRANGE all 0 -1", `["b"]`},
-		{"LREM l 0 x", ":0"}, {"LREM l x x", "-" + errNotInt}, {"LREM no 0 x", ":0"},
+		{"LREM l 0 x", ":0"}, {"LREM l x x", "-" + datatype.ErrNotInt}, {"LREM no 0 x", ":0"},
 		{"LREM l 0 b", ":1"}, {"LREM l 0 c", ":1"}, {"LREM l 0 a", ":1"}, {"EXISTS l", ":0"},
 	})
 }
@@ -78,51 +75,14 @@ func TestListPops(t *testing.T) {
 		{"EXISTS l", ":0"}, {"LRANGE m 0 -1", `["b" "c" "a"]`}, {"LMOVE l m LEFT LEFT", "nil"},
 		{"RPOPLPUSH m m", `"a"`}, {"LMOVE m m LEFT LEFT", `"a"`}, {"LRANGE m 0 -1", `["a" "b" "c"]`},
 		{"LMOVE m s LEFT LEFT", wrongType}, {"LMOVE s m LEFT LEFT", wrongType}, {"LMOVE l s LEFT LEFT", "nil"},
-		{"LMOVE m m UP LEFT", "-" + errSyntax}, {"LMOVE m m LEFT UP", "-" + errSyntax}, {"LLEN m", ":3"},
+		{"LMOVE m m UP LEFT", "-" + datatype.ErrSyntax}, {"LMOVE m m LEFT UP", "-" + datatype.ErrSyntax}, {"LLEN m", ":3"},
 		{"RPUSH one x", ":1"}, {"RPOPLPUSH one one", `"x"`}, {"LRANGE one 0 -1", `["x"]`},
 
 		{"LMPOP 2 l m LEFT", `["m" ["a"]]`}, {"LMPOP 1 m RIGHT COUNT 10", `["m" ["c" "b"]]`},
 		{"LMPOP 2 m s LEFT", wrongType}, {"LMPOP 0 m LEFT", "-ERR numkeys should be greater than 0"},
-		{"LMPOP x m LEFT", "-ERR numkeys should be greater than 0"}, {"LMPOP 2 m LEFT", "-" + errSyntax},
-		{"LMPOP 1 m UP", "-" + errSyntax}, {"LMPOP 1 m LEFT COUNT", "-" + errSyntax},
+		{"LMPOP x m LEFT", "-ERR numkeys should be greater than 0"}, {"LMPOP 2 m LEFT", "-" + datatype.ErrSyntax},
+		{"LMPOP 1 m UP", "-" + datatype.ErrSyntax}, {"LMPOP 1 m LEFT COUNT", "-" + datatype.ErrSyntax},
 		{"LMPOP 1 m LEFT COUNT 0", "-ERR count should be greater than 0"},
-		{"LMPOP 1 m LEFT COUNT 1 COUNT 2", "-" + errSyntax},
-	})
-}
-
-// TestFind compares find with a search in a slice.
-func TestFind(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		elements := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b"}), 0, 8).Draw(t, "elements")
-		l, _ := collection.OpenList(nil)
-		for _, e := range elements {
-			l.Insert(l.Len(), []byte(e))
-		}
-		few := rapid.Int64Range(0, 4)
-		s := search{element: []byte("a"), from: side(rapid.IntRange(0, 1).Draw(t, "from")), skip: few.Draw(t, "skip"),
-			count: few.Draw(t, "count"), most: few.Draw(t, "most")}
-		var want []int64
-		order := make([]int, len(elements))
-		for i := range order {
-			order[i] = i
-		}
-		if s.from == right {
-			slices.Reverse(order)
-		}
-		if s.most > 0 {
-			order = order[:min(int(s.most), len(order))]
-		}
-		for _, i := range order {
-			if elements[i] == "a" {
-				want = append(want, int64(i))
-			}
-		}
-		want = want[min(int(s.skip), len(want)):]
-		if s.count > 0 {
-			want = want[:min(int(s.count), len(want))]
-		}
-		if got := s.find(l); !slices.Equal(got, want) {
-			t.Fatalf("%+v in %q finds %v, want %v", s, elements, got, want)
-		}
+		{"LMPOP 1 m LEFT COUNT 1 COUNT 2", "-" + datatype.ErrSyntax},
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"runtime/metrics"
 
 	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/record"
@@ -117,24 +118,24 @@ func memoryRows() []row {
 
 func cmdMemoryUsage(c *call) {
 	samples := int64(5)
-	c.options(3, "SAMPLES", &samples)
+	c.Options(3, "SAMPLES", &samples)
 	if samples < 0 {
-		c.fail(errSyntax)
+		c.Fail(datatype.ErrSyntax)
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	value, ok := c.txn.Get(c.keys[0]) // of any type
+	value, ok := c.Txn.Get(c.Keys[0]) // of any type
 	if !ok {
-		c.w.Null()
+		c.W.Null()
 		return
 	}
 	const fixed = len(engine.Meta{}) + record.MaxHead
-	size := int64(len(c.args[2])+len(value)+fixed) + c.srv.admin.rates.excess.Load()
-	if kind := c.txn.Type(c.keys[0]); replica.HasPages(kind, value) {
+	size := int64(len(c.Args[2])+len(value)+fixed) + c.srv.admin.rates.excess.Load()
+	if kind := c.Txn.Type(c.Keys[0]); replica.HasPages(kind, value) {
 		size += c.pagesSize(value, samples)
 	}
-	c.w.Int(size)
+	c.W.Int(size)
 }
 
 // pagesSize estimates the size of a collection's pages outside of its record from some of them, or
@@ -147,7 +148,7 @@ func (c *call) pagesSize(body []byte, samples int64) (size int64) {
 		samples = last
 	}
 	for i := range samples {
-		if page, _ := c.txn.Pages().Read(name, uint64(1+i*last/samples)); page != nil {
+		if page, _ := c.Txn.Pages().Read(name, uint64(1+i*last/samples)); page != nil {
 			size += int64(len(page)) + entry
 		}
 	}
@@ -198,7 +199,7 @@ func cmdMemoryDoctor(c *call) {
 	if text == "" {
 		text = "The memory use is normal.\n"
 	}
-	c.w.Verbatim("txt", text)
+	c.W.Verbatim("txt", text)
 }
 
 // cmdMemoryPurge starts a garbage collection, which takes time. It runs in the background, only one
@@ -210,7 +211,7 @@ func cmdMemoryPurge(c *call) {
 			debug.FreeOSMemory()
 		}()
 	}
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdMemoryMallocStats(c *call) {
@@ -223,5 +224,5 @@ func cmdMemoryMallocStats(c *call) {
 		metrics.Read(figure)
 		text += fmt.Sprintf("%s %d\n", d.Name, figure[0].Value.Uint64())
 	}
-	c.w.Verbatim("txt", text)
+	c.W.Verbatim("txt", text)
 }

@@ -63,7 +63,7 @@ func (m *monitors) feed(c *call) {
 	}
 	now := time.Now()
 	if c.called != nil {
-		now = c.wall // before the commands that the script has called
+		now = c.Wall // before the commands that the script has called
 	}
 	m.push(c.s, [][]byte{monitorLine(now, c.cl.database(), from, c.withoutSecrets())})
 }
@@ -131,13 +131,13 @@ func appendQuoted(to, word []byte) []byte {
 // cmdMonitor also replies to a client that is a monitor already. Redis does not, and the client
 // waits for the reply.
 func cmdMonitor(c *call) {
-	if c.inExec {
-		c.fail("ERR MONITOR isn't allowed for DENY BLOCKING client")
+	if c.InExec {
+		c.Fail("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
 	if !c.cl.monitor {
 		c.srv.monitors.add(c.cl)
 		c.s.SetPubSub(true)
 	}
-	c.w.OK()
+	c.W.OK()
 }

@@ -149,16 +149,16 @@ func (p *pause) holding(s *resp.Session) bool {
 
 func cmdClientPause(c *call) {
 	kind := pauseAll
-	if len(c.args) == 4 && c.choice(3, "ERR CLIENT PAUSE mode must be WRITE or ALL", "ALL", "WRITE") == 1 {
+	if len(c.Args) == 4 && c.Choice(3, "ERR CLIENT PAUSE mode must be WRITE or ALL", "ALL", "WRITE") == 1 {
 		kind = pauseWrites
 	}
-	if d := c.timeoutArg(2); !c.failed {
+	if d := c.timeoutArg(2); !c.Failed {
 		c.srv.pause.begin(kind, d)
-		c.w.OK()
+		c.W.OK()
 	}
 }
 
 func cmdClientUnpause(c *call) {
 	c.srv.pause.end()
-	c.w.OK()
+	c.W.OK()
 }

@@ -53,7 +53,7 @@ func pubsubSubcommands() []row {
 			since: "2.8.0", complexity: "O(N) with N channels.", syntax: "[channel...]",
 			summary: "Returns the number of subscribers of each channel, without those of patterns."},
 		{name: "numpat", arity: 2, flags: base | anywhere,
-			run:   func(c *call) { c.w.Int(int64(c.srv.hub.count(patternTopic))) },
+			run:   func(c *call) { c.W.Int(int64(c.srv.hub.count(patternTopic))) },
 			since: "2.8.0", complexity: "O(1)", summary: "Returns the number of different patterns with subscribers."},
 		{name: "shardchannels", arity: -2, flags: base, run: listTopics(shardTopic),
 			since: "7.0.0", complexity: "O(N) with N shard channels.",
@@ -66,8 +66,8 @@ func pubsubSubcommands() []row {
 }
 
 func cmdSsubscribe(c *call) {
-	if c.inExec {
-		c.fail("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
+	if c.InExec {
+		c.Fail("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
 		return
 	}
 	c.subscribe(shardTopic)
@@ -78,9 +78,9 @@ func (c *call) subscribe(kind topicKind) {
 	if kind == shardTopic {
 		defer c.checkShards()
 	}
-	for _, name := range c.args[1:] {
+	for _, name := range c.Args[1:] {
 		if err := c.srv.hub.subscribe(c.cl, kind, name); err != nil {
-			c.fail(err.Error())
+			c.Fail(err.Error())
 			return
 		}
 		c.confirm([topicKinds]string{"subscribe", "psubscribe", "ssubscribe"}[kind], kind, name)
@@ -92,7 +92,7 @@ func (c *call) subscribe(kind topicKind) {
 func (c *call) unsubscribe(kind topicKind) {
 	defer c.cl.topicsChanged()
 	word := [topicKinds]string{"unsubscribe", "punsubscribe", "sunsubscribe"}[kind]
-	names := c.args[1:]
+	names := c.Args[1:]
 	if len(names) == 0 {
 		names = c.cl.inOrder(kind)
 	}
@@ -128,7 +128,7 @@ func (cl *client) inOrder(kind topicKind) [][]byte {
 // confirm reports a change of a subscription to the client, with its number of subscriptions. name
 // is nil if there was nothing to unsubscribe from. Like a message, the report ignores CLIENT REPLY.
 func (c *call) confirm(word string, kind topicKind, name []byte) {
-	w := resp.NewWriter(c.w.Proto(), c.wk.frame[:0])
+	w := resp.NewWriter(c.W.Proto(), c.wk.frame[:0])
 	c.cl.writeConfirmation(w, word, kind, name)
 	c.s.Push(w.Bytes(), c.s)
 	if b := w.Bytes(); cap(b) <= maxFrame {
@@ -163,14 +163,14 @@ func (cl *client) topicsChanged() {
 // cmdPublish replies the number of receivers on this node, as Redis does in a cluster. It does not
 // wait for other members.
 func cmdPublish(c *call) {
-	if c.srv.reservesChannel(c.args[1]) {
-		c.fail(errSentinelChannel)
+	if c.srv.reservesChannel(c.Args[1]) {
+		c.Fail(errSentinelChannel)
 		return
 	}
 	if c.srv.cluster != nil {
-		c.srv.cluster.Publish(c.args[1], c.args[2])
+		c.srv.cluster.Publish(c.Args[1], c.Args[2])
 	}
-	c.w.Int(int64(c.srv.hub.publish(channelTopic, c.args[1], c.args[2], c.s)))
+	c.W.Int(int64(c.srv.hub.publish(channelTopic, c.Args[1], c.Args[2], c.s)))
 }
 
 // Deliver sends a message that was published on another member to this node's subscribers. It may
@@ -183,23 +183,23 @@ func (s *Server) Deliver(channel, message []byte) {
 }
 
 func cmdSpublish(c *call) {
-	c.w.Int(int64(c.srv.hub.publish(shardTopic, c.args[1], c.args[2], c.s)))
+	c.W.Int(int64(c.srv.hub.publish(shardTopic, c.Args[1], c.Args[2], c.s)))
 }
 
 // listTopics returns the handler of PUBSUB CHANNELS or SHARDCHANNELS.
 func listTopics(kind topicKind) handler {
 	return upTo(3, func(c *call) {
-		c.reply(matching(c.srv.hub.names(kind), c.optionalArg(2)))
+		c.reply(matching(c.srv.hub.names(kind), c.OptionalArg(2)))
 	})
 }
 
 // countTopics returns the handler of PUBSUB NUMSUB or SHARDNUMSUB.
 func countTopics(kind topicKind) handler {
 	return func(c *call) {
-		c.w.Array(2 * len(c.args[2:]))
-		for _, name := range c.args[2:] {
-			c.w.Bulk(name)
-			c.w.Int(int64(c.srv.hub.listeners(kind, name)))
+		c.W.Array(2 * len(c.Args[2:]))
+		for _, name := range c.Args[2:] {
+			c.W.Bulk(name)
+			c.W.Int(int64(c.srv.hub.listeners(kind, name)))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rldb/rldb/resp"
 )
@@ -23,7 +24,7 @@ func simples(words []string) (all setOf) {
 }
 
 // reply replies a value of any structure: see writeReply.
-func (c *call) reply(v any) { writeReply(c.w, v) }
+func (c *call) reply(v any) { writeReply(c.W, v) }
 
 // writeReply writes a value of any structure. It allocates memory, so commands on keys call the methods of
 // resp.Writer instead.
@@ -72,4 +73,25 @@ func writeEach(w *resp.Writer, all []any) {
 	for _, v := range all {
 		writeReply(w, v)
 	}
+}
+
+// upTo returns the handler of a subcommand that has at most n words.
+func upTo(n int, run handler) handler {
+	return func(c *call) {
+		if len(c.Args) > n {
+			c.SubcommandError()
+			return
+		}
+		run(c)
+	}
+}
+
+func upper(s string) string { return strings.ToUpper(s) }
+
+// bit returns 1 for true and 0 for false.
+func bit(is bool) int {
+	if is {
+		return 1
+	}
+	return 0
 }

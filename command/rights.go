@@ -113,7 +113,7 @@ func (c *call) denied(r *row, args [][]byte, context string) acl.Reason {
 
 // logContext returns the word of ACL LOG for a command that the client has sent itself.
 func (c *call) logContext() string {
-	if c.cl.multi || c.inExec {
+	if c.cl.multi || c.InExec {
 		return "multi"
 	}
 	return "toplevel"
@@ -129,7 +129,7 @@ func (c *call) logDenial(d acl.Denial) {
 // noPermission returns the error for a command that the client must not send, or "".
 func (c *call) noPermission() string {
 	const start = "NOPERM this user has no permissions to "
-	switch c.denied(c.row, c.args, c.logContext()) {
+	switch c.denied(c.row, c.Args, c.logContext()) {
 	case acl.Allowed:
 		return ""
 	case acl.DeniedKey:
@@ -155,7 +155,7 @@ func (c *call) recheck(part []queued) {
 			acl.DeniedChannel: "access one of the channels used as arguments",
 		}[reason]
 		q.row = &row{name: q.row.name, index: q.row.index, flags: anywhere | skipMonitor | skipSlowlog,
-			run: func(c *call) { c.fail(text) }}
+			run: func(c *call) { c.Fail(text) }}
 	}
 }
 
@@ -166,7 +166,7 @@ func (c *call) deniedInScript(r *row) string {
 		acl.DeniedCommand: start + "run this command or subcommand",
 		acl.DeniedKey:     start + "access at least one of the keys mentioned in the command arguments",
 		acl.DeniedChannel: start + "publish to the channel mentioned in the command",
-	}[c.denied(r, c.args, "lua")]
+	}[c.denied(r, c.Args, "lua")]
 }
 
 // Allows implements lua.Host.
@@ -184,7 +184,7 @@ func (c *call) readsAll() bool {
 	if u == nil || u.Unrestricted() {
 		return u != nil
 	}
-	n := needOf(c.row, c.args)
+	n := needOf(c.row, c.Args)
 	defer n.release()
 	return u.ReadsAll(&n.Request)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
@@ -23,7 +24,7 @@ func rldbRows() []row {
 			summary: "Returns all values of a key, and the context that identifies them in RLDB.PUT and RLDB.DEL."},
 		{name: "rldb.put", arity: -3, flags: flags | write | denyoom, access: "OW update", run: cmdRldbPut,
 			since: "7.0.0", complexity: "O(1)",
-			syntax:  "key value [CONTEXT=context] [expiration(" + expiryOptions + ")]",
+			syntax:  "key value [CONTEXT=context] [expiration(" + datatype.ExpiryOptions + ")]",
 			summary: "Replaces the values of a key that the context covers, and returns the new context."},
 		{name: "rldb.del", arity: 4, flags: flags | write, access: "RW delete", run: cmdRldbDel,
 			since: "7.0.0", complexity: "O(1)", syntax: "key CONTEXT=context",
@@ -52,11 +53,11 @@ type recordCommand struct {
 // begin makes the command continue outside of the session's turn.
 func (c *call) begin() *recordCommand {
 	x := &recordCommand{call: *c, began: c.wk.now()}
-	x.kept, _, x.call.args = c.keepArgs(nil, nil)
-	x.key = replica.KeyIn(c.database, x.call.args[1])
+	x.kept, _, x.call.Args = c.keepArgs(nil, nil)
+	x.key = replica.KeyIn(c.Database, x.call.Args[1])
 	x.later = c.s.Later(true)
 	x.later.Then(x.finish)
-	x.call.w = x.later.Writer()
+	x.call.W = x.later.Writer()
 	c.pending = true
 	c.srv.inFlight.Add(1)
 	return x
@@ -74,9 +75,9 @@ func (c *call) follow() *coordinator.Written {
 func (x *recordCommand) done(err error, reply func(w *resp.Writer)) {
 	srv := x.call.srv
 	if err != nil {
-		x.call.fail(srv.unmetIn(err, x.key.Slot, x.call.s.TLS()))
+		x.call.Fail(srv.unmetIn(err, x.key.Slot, x.call.s.TLS()))
 	} else {
-		reply(x.call.w)
+		reply(x.call.W)
 	}
 	x.endedAt = time.Now()
 	if x.kept != nil {
@@ -114,12 +115,12 @@ func (c *call) values(of *record.Versioned) {
 	values := arrayOf{}
 	for i := range of.Values {
 		v := &of.Values[i]
-		if v.Expired(c.now) {
+		if v.Expired(c.Now) {
 			continue
 		}
 		ttl := int64(-1)
 		if v.ExpireAt != 0 {
-			ttl = v.ExpireAt - c.now
+			ttl = v.ExpireAt - c.Now
 		}
 		values = append(values, mapOf{"value", v.Value, "crc32c", fmt.Sprintf("%08x", v.CRC),
 			"dot", dotText(v.Dot), "ttl", ttl})
@@ -140,30 +141,30 @@ func dotText(d record.Dot) string {
 
 // context returns the context in argument i.
 func (c *call) context(i int) record.Vector {
-	v, err := record.ParseContext(string(c.args[i]))
+	v, err := record.ParseContext(string(c.Args[i]))
 	if err != nil {
-		c.fail(errContext)
+		c.Fail(errContext)
 	}
 	return v
 }
 
 func cmdRldbPut(c *call) {
-	var life lifetime
+	var life datatype.Lifetime
 	at := 0 // position of the context
-	c.options(3, "CONTEXT", func(i int) {
+	c.Options(3, "CONTEXT", func(i int) {
 		if at != 0 {
-			c.fail(errSyntax)
+			c.Fail(datatype.ErrSyntax)
 		}
 		at = i
 	}, &life)
-	if life.word != lifeNone && !life.word.timed() {
-		c.fail(errSyntax)
+	if !life.IsNoneOrTimed() {
+		c.Fail(datatype.ErrSyntax)
 	}
-	expireAt, seen := life.end(c), record.Vector(nil)
+	expireAt, seen := life.End(&c.Call, c.row.full), record.Vector(nil)
 	if at != 0 {
 		seen = c.context(at)
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	x := c.begin()
@@ -171,13 +172,13 @@ func cmdRldbPut(c *call) {
 		x.changed = int64(bit(err == nil))
 		x.done(err, func(w *resp.Writer) { w.BulkString(v.Context()) })
 	}
-	c.srv.records.Put(x.key, seen, at != 0, x.call.args[2], expireAt, c.cl.quorum, c.follow(), done)
+	c.srv.records.Put(x.key, seen, at != 0, x.call.Args[2], expireAt, c.cl.quorum, c.follow(), done)
 }
 
 func cmdRldbDel(c *call) {
-	c.choice(2, errSyntax, "CONTEXT")
+	c.Choice(2, datatype.ErrSyntax, "CONTEXT")
 	seen := c.context(3)
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	x := c.begin()
@@ -190,7 +191,7 @@ func cmdRldbDel(c *call) {
 // cmdRldbQuorum returns the connection's quorums and the number of owners, or sets the quorums.
 func cmdRldbQuorum(c *call) {
 	q, own := c.srv.quorums, &c.cl.quorum
-	switch len(c.args) {
+	switch len(c.Args) {
 	case 1:
 		if own.R != 0 {
 			q.R, q.W = own.R, own.W
@@ -198,13 +199,13 @@ func cmdRldbQuorum(c *call) {
 		c.reply(mapOf{"n", q.N, "r", q.R, "w", q.W})
 	case 3:
 		wrong := fmt.Sprintf("ERR R and W must be between 1 and N, which is %d", q.N)
-		r, w := c.intIn(1, 1, int64(q.N), wrong), c.intIn(2, 1, int64(q.N), wrong)
-		if !c.failed {
+		r, w := c.IntIn(1, 1, int64(q.N), wrong), c.IntIn(2, 1, int64(q.N), wrong)
+		if !c.Failed {
 			*own = coordinator.Quorum{R: int(r), W: int(w)}
-			c.w.OK()
+			c.W.OK()
 		}
 	default:
-		c.arityError()
+		c.Fail(datatype.WrongArity(c.row.full))
 	}
 }
 

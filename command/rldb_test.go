@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/ring"
@@ -94,7 +95,7 @@ func TestVersionsExpire(t *testing.T) {
 
 func TestVersionErrors(t *testing.T) {
 	n, f, _ := startCopies(t)
-	const syntax = "-" + errSyntax + "\r\n"
+	const syntax = "-" + datatype.ErrSyntax + "\r\n"
 	broken := []byte(record.Vector{{Actor: 1, HLC: 2}}.Context())
 	broken[3] ^= 1
 	p := n.dial()
@@ -102,7 +103,7 @@ func TestVersionErrors(t *testing.T) {
 		{"RLDB.GET", arityReply("rldb.get")}, {"RLDB.PUT k", arityReply("rldb.put")}, {"RLDB.DEL k", arityReply("rldb.del")},
 		{"RLDB.PUT k v CONTEXT", syntax}, {"RLDB.PUT k v NX", syntax}, {"RLDB.PUT k v KEEPTTL", syntax}, {"RLDB.PUT k v EX", syntax},
 		{"RLDB.PUT k v EX 1 PX 1", syntax}, {"RLDB.PUT k v CONTEXT x CONTEXT y", syntax}, {"RLDB.DEL k BEFORE x", syntax},
-		{"RLDB.PUT k v EX 0", "-ERR invalid expire time in 'rldb.put' command\r\n"}, {"RLDB.PUT k v EX x", "-" + errNotInt + "\r\n"},
+		{"RLDB.PUT k v EX 0", "-ERR invalid expire time in 'rldb.put' command\r\n"}, {"RLDB.PUT k v EX x", "-" + datatype.ErrNotInt + "\r\n"},
 		{"RLDB.PUT k v CONTEXT x", "-" + errContext + "\r\n"}, {"RLDB.DEL k CONTEXT " + string(broken), "-" + errContext + "\r\n"},
 		{`RLDB.PUT k v CONTEXT ""`, "-" + errContext + "\r\n"},
 		{"RLDB.PUT k v CONTEXT " + strings.Repeat("A", record.MaxContext+1), "-" + errContext + "\r\n"},

@@ -24,14 +24,14 @@ const (
 func (c *call) route() string {
 	r := c.row
 	switch {
-	case c.database != 0 && r.access != notKey: // all its keys are in one slot, and are forwarded
+	case c.Database != 0 && r.access != notKey: // all its keys are in one slot, and are forwarded
 	case r.oneKey():
 		if c.key.Name == nil {
-			c.key = replica.KeyOf(c.args[r.first])
+			c.key = replica.KeyOf(c.Args[r.first])
 		}
 		return c.routeSlot(c.key.Slot)
 	case r.first != 0 || r.keys != nil: // includes shard channels
-		slot, n, same := c.slotOf(r, c.args, 0, 0)
+		slot, n, same := c.slotOf(r, c.Args, 0, 0)
 		switch {
 		case !same:
 			return errCrossSlot
@@ -74,7 +74,7 @@ func (c *call) slotOf(r *row, args [][]byte, slot uint16, n int) (_ uint16, _ in
 // changed since they were queued.
 func (c *call) routeExec() string {
 	var slot uint16
-	n, same, database := 0, true, c.database
+	n, same, database := 0, true, c.Database
 	for i := range c.cl.queue {
 		q := &c.cl.queue[i]
 		database = c.srv.selects(q, database)

@@ -88,7 +88,7 @@ func (c *call) bounced(slot uint16) bool {
 	if !c.srv.cluster.Agreed() {
 		limit = bounceDoubt
 	}
-	return c.srv.bounces.note(hostSlot{c.cl.remoteHost(), slot}, c.s.ID(), c.s.Created(), c.wk.began, c.wall, limit)
+	return c.srv.bounces.note(hostSlot{c.cl.remoteHost(), slot}, c.s.ID(), c.s.Created(), c.wk.began, c.Wall, limit)
 }
 
 func (b *bounces) note(x hostSlot, conn int64, opened, batch, now time.Time, limit int) bool {

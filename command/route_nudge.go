@@ -39,27 +39,27 @@ const (
 // reply cannot expect an order.)
 func (c *call) nudge(slot uint16) bool {
 	v, x := c.view, &c.cl.nudging
-	since := c.wall.Sub(v.changed)
+	since := c.Wall.Sub(v.changed)
 	switch {
 	case c.cl.multi:
 		return false
 	case x.given == v.mapped+1:
-		return x.sentBefore(slot, c.s.Drained(), c.wall)
+		return x.sentBefore(slot, c.s.Drained(), c.Wall)
 	case since > nudgeFor || !c.s.Created().Before(v.changed) || !c.srv.Settings().Nudge:
 		x.settled = v.mapped + 1
 		return false
-	case c.wall.Before(x.nextCheck), v.taken.slots.Has(slot) && c.wall.Sub(v.taken.at) < nudgeFor:
+	case c.Wall.Before(x.nextCheck), v.taken.slots.Has(slot) && c.Wall.Sub(v.taken.at) < nudgeFor:
 		return false
 	}
 	host := c.cl.remoteHost()
-	if !c.srv.followers.has(Follower{host, c.cl.library()}) || !c.srv.nudges.take(hostSlot{host, slot}, c.wall) {
-		x.nextCheck = c.wall.Add(nudgeAgain)
+	if !c.srv.followers.has(Follower{host, c.cl.library()}) || !c.srv.nudges.take(hostSlot{host, slot}, c.Wall) {
+		x.nextCheck = c.Wall.Add(nudgeAgain)
 		return false
 	}
 	x.given = v.mapped + 1
 	x.slot = slot
 	x.drained = c.s.Drained()
-	x.at = c.wall
+	x.at = c.Wall
 	return true
 }
 

@@ -279,9 +279,9 @@ func TestRoutingIsCheap(t *testing.T) {
 		c := &call{srv: new(Server), view: v, cl: cl, pos: make([]int, 0, 4)}
 		c.srv.settings.Store(new(Settings))
 		for _, w := range strings.Fields(words) {
-			c.args = append(c.args, []byte(w))
+			c.Args = append(c.Args, []byte(w))
 		}
-		c.row = tab.find(c.args[0])
+		c.row = tab.find(c.Args[0])
 		if n := testing.AllocsPerRun(100, func() {
 			c.key.Name = nil
 			if where := c.route(); where != "" {

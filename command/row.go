@@ -1,32 +1,42 @@
 package command
 
-// flag is a property of a command.
-type flag uint64
+import "github.com/rldb/rldb/command/internal/datatype"
 
-// The flags that COMMAND shows, followed by internal ones.
+// flag is a property of a command.
+type flag = datatype.Flag
+
+// The flags that commands on values have too. Package datatype explains them.
 const (
-	write flag = 1 << iota
-	readonly
-	denyoom
-	admin
-	pubsub
-	noscript
-	blocking
+	write        = datatype.Write
+	readonly     = datatype.ReadOnly
+	denyoom      = datatype.DenyOOM
+	admin        = datatype.Admin
+	noscript     = datatype.NoScript
+	blocking     = datatype.Blocking
+	fast         = datatype.Fast
+	movable      = datatype.Movable
+	metaOnly     = datatype.MetaOnly
+	mayReplicate = datatype.MayReplicate
+	ours         = datatype.Extension
+	typed        = datatype.Typed
+	joins        = datatype.Batchable
+	partly       = datatype.Partial
+	noTouch      = datatype.NoTouch
+)
+
+// The other flags that COMMAND shows, followed by internal ones.
+const (
+	pubsub = datatype.NextFlag << iota
 	loading
 	stale
 	skipMonitor
 	skipSlowlog
-	fast
 	noAuth
 	noMandatoryKeys
 	noAsyncLoading
 	noMulti
-	movable
 	allowBusy
 
-	// metaOnly: the handler does not read old values, only whether they exist and when they expire.
-	// row.reads lists exceptions.
-	metaOnly
 	// anywhere: the command has no keys, and uses neither the store nor anything that waits. So it
 	// may run while the keys of a transaction are locked.
 	anywhere
@@ -36,26 +46,12 @@ const (
 	subscribed
 	// unpaused: runs even while CLIENT PAUSE holds all commands.
 	unpaused
-	// mayReplicate: is not a write but has an effect on other nodes, so CLIENT PAUSE WRITE holds it
-	// too. If it has keys (EVAL), it may change them.
-	mayReplicate
 	// endsMulti: allowed for a client in MULTI even if there is no memory left.
 	endsMulti
-	// ours: not a command of Redis 7.0.
-	ours
-	// typed: works on collections, so that it needs the log of its slot in a cluster.
-	typed
 	// anyType: reads keys of any type, so that it must not miss those in the log of their slot.
 	anyType
 	// watches: reads versions that a later command compares.
 	watches
-	// joins: the handler uses nothing but the value of its only key, and is quick, so it can run together
-	// with others: see joined.
-	joins
-	// partly: the handler uses only a part of the string under its only key. It changes it with edit.
-	partly
-	// noTouch: the command does not count as an access to its keys.
-	noTouch
 	// wholeRecord: works on the whole record of its key, not on values in a transaction.
 	wholeRecord
 )
@@ -87,7 +83,7 @@ type row struct {
 	// the distance between them. By default a command with an access has one key, after its name.
 	// keys replaces them if the positions depend on the words.
 	first, last, step int
-	keys              keysFunc
+	keys              datatype.KeysFunc
 	target            targetFunc // nil if all keys are in the connection's database
 	access            string     // what the command does to its keys: "RO access", "RW access update", …
 	// member is the position of a word that names a member or field of the key (negative: from the end), or 0.
@@ -101,6 +97,7 @@ type row struct {
 	// grows returns the minimum length of the value that a command with these words makes, if that
 	// can be much longer than the words. nil: it never is.
 	grows func(args [][]byte) int64
+	spec  *datatype.Row // of a command on values, or nil
 	run   handler
 	// after runs in the session's turn after run, which ran while the keys were locked and must not
 	// touch the client.
@@ -122,9 +119,6 @@ type row struct {
 	parent   *row
 	table    *table // the subcommands
 }
-
-// keysFunc appends the positions of the keys among args to pos. ok is false if args are invalid.
-type keysFunc func(args [][]byte, pos []int) (_ []int, ok bool)
 
 // has reports whether the row has all of the given flags.
 func (r *row) has(f flag) bool { return r.flags&f == f }
@@ -174,21 +168,4 @@ func (r *row) keyPositions(args [][]byte, pos []int) ([]int, bool) {
 		pos = append(pos, i)
 	}
 	return pos, true
-}
-
-// numKeysAt returns the keysFunc of commands whose word at `at` is the number of keys that follow.
-func numKeysAt(at int) keysFunc {
-	return func(args [][]byte, pos []int) ([]int, bool) {
-		if at >= len(args) {
-			return pos, false
-		}
-		n, ok := parseInt(args[at])
-		if !ok || n < 0 || n > int64(len(args)-at-1) {
-			return pos, false
-		}
-		for i := range int(n) {
-			pos = append(pos, at+1+i)
-		}
-		return pos, true
-	}
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -11,14 +12,14 @@ import (
 func scriptingRows() []row {
 	const run = noscript | stale | noMandatoryKeys | movable
 	eval := func(name string, flags flag, access string, f handler, since, source string) row {
-		return row{name: name, arity: -3, flags: run | flags, keys: numKeysAt(2), access: access, run: inTransaction(f),
+		return row{name: name, arity: -3, flags: run | flags, keys: datatype.NumKeysAt(2), access: access, run: inTransaction(f),
 			group: "scripting", since: since, complexity: "Depends on the script.",
 			summary: "Runs a Lua script as one transaction.",
 			syntax:  source + " numkeys:integer [key...] [arg...]"}
 	}
 	const rw, ro = "RW access update", "RO access"
 	fcall := func(name string, flags flag, access string) row {
-		return row{name: name, arity: -3, flags: run | flags, keys: numKeysAt(2), access: access, run: inTransaction(cmdFcall),
+		return row{name: name, arity: -3, flags: run | flags, keys: datatype.NumKeysAt(2), access: access, run: inTransaction(cmdFcall),
 			group: "scripting", since: "7.0.0", complexity: "Depends on the function.",
 			summary: "Calls a function of a library as one transaction.",
 			syntax:  "function numkeys:integer [key...] [arg...]"}
@@ -54,32 +55,32 @@ func scriptRows() []row {
 
 // keyCount returns the argument with the number of keys.
 func (c *call) keyCount() int {
-	n := c.intArg(2)
-	if n > int64(len(c.args)-3) {
-		c.fail("ERR Number of keys can't be greater than number of args")
+	n := c.IntArg(2)
+	if n > int64(len(c.Args)-3) {
+		c.Fail("ERR Number of keys can't be greater than number of args")
 	}
 	if n < 0 {
-		c.fail("ERR Number of keys can't be negative")
+		c.Fail("ERR Number of keys can't be negative")
 	}
 	return int(n)
 }
 
 func cmdEval(c *call) {
 	n := c.keyCount()
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	all, sha := &c.srv.admin.scripts, shaOf(c.args[1])
+	all, sha := &c.srv.admin.scripts, shaOf(c.Args[1])
 	s := all.find(sha)
-	if s == nil && len(c.args[1]) > quickScript && c.mayLeave() {
-		c.leave()
+	if s == nil && len(c.Args[1]) > quickScript && c.MayLeave() {
+		c.Txn.Leave()
 		return
 	}
 	if s == nil {
 		var err error
-		s, err = all.learn(c.args[1], sha)
+		s, err = all.learn(c.Args[1], sha)
 		if err != nil {
-			c.fail(err.Error())
+			c.Fail(err.Error())
 			return
 		}
 	}
@@ -88,17 +89,17 @@ func cmdEval(c *call) {
 
 func cmdEvalSHA(c *call) {
 	const noScript = "NOSCRIPT No matching script. Please use EVAL."
-	if len(c.args[1]) != shaLen {
-		c.fail(noScript)
+	if len(c.Args[1]) != shaLen {
+		c.Fail(noScript)
 		return
 	}
 	n := c.keyCount()
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	s := c.srv.admin.scripts.find(c.args[1])
+	s := c.srv.admin.scripts.find(c.Args[1])
 	if s == nil {
-		c.fail(noScript)
+		c.Fail(noScript)
 		return
 	}
 	c.runScript(s, n)
@@ -106,7 +107,7 @@ func cmdEvalSHA(c *call) {
 
 // cmdScriptLoad compiles a script. A long one would delay other clients, so that is a job.
 func cmdScriptLoad(c *call) {
-	text, all := c.args[2], &c.srv.admin.scripts
+	text, all := c.Args[2], &c.srv.admin.scripts
 	load := func(w *resp.Writer, _ bool) error {
 		s, err := all.learn(text, shaOf(text))
 		if err != nil {
@@ -116,8 +117,8 @@ func cmdScriptLoad(c *call) {
 		w.BulkString(s.sha)
 		return nil
 	}
-	if len(text) <= quickScript || c.inExec {
-		_ = load(c.w, false)
+	if len(text) <= quickScript || c.InExec {
+		_ = load(c.W, false)
 		return
 	}
 	text = bytes.Clone(text)
@@ -125,32 +126,32 @@ func cmdScriptLoad(c *call) {
 }
 
 func cmdScriptExists(c *call) {
-	c.w.Array(len(c.args) - 2)
-	for _, sha := range c.args[2:] {
+	c.W.Array(len(c.Args) - 2)
+	for _, sha := range c.Args[2:] {
 		if c.srv.admin.scripts.find(sha) != nil {
-			c.w.Int(1)
+			c.W.Int(1)
 		} else {
-			c.w.Int(0)
+			c.W.Int(0)
 		}
 	}
 }
 
 func cmdScriptFlush(c *call) {
-	if len(c.args) > 3 || len(c.args) == 3 && !c.is(2, "SYNC") && !c.is(2, "ASYNC") {
-		c.fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
+	if len(c.Args) > 3 || len(c.Args) == 3 && !c.Is(2, "SYNC") && !c.Is(2, "ASYNC") {
+		c.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
 	c.srv.admin.scripts.flush()
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdScriptDebug(c *call) {
 	switch {
-	case c.is(2, "NO"):
-		c.w.OK()
-	case c.is(2, "YES"), c.is(2, "SYNC"):
-		c.fail("ERR scripts cannot be debugged")
+	case c.Is(2, "NO"):
+		c.W.OK()
+	case c.Is(2, "YES"), c.Is(2, "SYNC"):
+		c.Fail("ERR scripts cannot be debugged")
 	default:
-		c.fail("ERR Use SCRIPT DEBUG YES/SYNC/NO")
+		c.Fail("ERR Use SCRIPT DEBUG YES/SYNC/NO")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/lua"
 )
 
@@ -42,7 +43,7 @@ func (r *rules) refuse(c *call) string {
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case r.readOnly:
 	case !r.allowOOM && c.srv.outOfMemory(0):
-		return errOOM
+		return datatype.ErrOOM
 	case c.row.has(readonly):
 		return "ERR Can not execute a script with write flag using *_ro command."
 	}
@@ -113,11 +114,11 @@ func (s *scripts) learn(text, sha []byte) (*script, error) {
 	}
 	header, body, err := lua.ParseHeader(string(text), false)
 	if err != nil {
-		return nil, errors.New("ERR " + clean([]byte(err.Error())))
+		return nil, errors.New("ERR " + datatype.Clean([]byte(err.Error())))
 	}
 	code, err := lua.Compile(body, "user_script")
 	if err != nil {
-		return nil, errors.New("ERR Error compiling script (new function): " + clean([]byte(err.Error())))
+		return nil, errors.New("ERR Error compiling script (new function): " + datatype.Clean([]byte(err.Error())))
 	}
 	x := &script{sha: string(sha), size: len(text), text: string(text), code: code}
 	if header.Present {
@@ -176,13 +177,13 @@ func (c *call) runsReader() bool {
 	all := &c.srv.admin.scripts
 	switch c.row.name {
 	case "eval":
-		h, _, err := lua.ParseHeader(string(c.args[1]), false)
+		h, _, err := lua.ParseHeader(string(c.Args[1]), false)
 		return err == nil && slices.Contains(h.Flags, "no-writes")
 	case "evalsha":
-		s := all.find(c.args[1])
+		s := all.find(c.Args[1])
 		return s != nil && s.rules.readOnly
 	case "fcall":
-		f := all.libraries.function(c.args[1])
+		f := all.libraries.function(c.Args[1])
 		return f != nil && slices.Contains(f.Flags, "no-writes")
 	}
 	return false

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/lua"
 	"github.com/rldb/rldb/resp"
 )
@@ -13,10 +14,13 @@ import (
 func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) {
 	c, outer, w := &x.call, x.outer, x.replies[proto-2]
 	w.Truncate(0)
-	keys, pos := c.keys[:0], c.pos[:0]
-	*c = call{w: w, args: words, s: outer.s, cl: outer.cl, wk: outer.wk, srv: outer.srv, now: outer.now,
-		wall: outer.wall, view: outer.view, txn: outer.txn, keys: keys, pos: pos, inExec: true, script: true,
-		events: outer.events, tracks: outer.tracks, database: x.database}
+	keys, pos := c.Keys[:0], c.pos[:0]
+	*c = call{
+		Call: datatype.Call{W: w, Args: words, Env: outer.Env, Txn: outer.Txn, Keys: keys, Now: outer.Now, Wall: outer.Wall,
+			Database: x.database, InExec: true, InScript: true},
+		s: outer.s, cl: outer.cl, wk: outer.wk, srv: outer.srv, view: outer.view, pos: pos, tracks: outer.tracks,
+	}
+	c.collectEvents(outer.events)
 	r, known := c.srv.table.lookup(words)
 	if refusal := x.refusal(r, known); refusal != "" {
 		w.Error(refusal)
@@ -54,7 +58,7 @@ func (x *interpreter) refusal(r *row, known bool) string {
 	switch {
 	case r == nil || !known:
 		return "ERR Unknown Redis command called from script"
-	case !r.arityOK(len(c.args)):
+	case !r.arityOK(len(c.Args)):
 		return "ERR Wrong number of args calling Redis command from script"
 	case r.has(noscript) && !(r.full == "debug" && c.srv.debugScripts.Load()):
 		return "ERR This Redis command is not allowed from script"
@@ -65,8 +69,8 @@ func (x *interpreter) refusal(r *row, known bool) string {
 	switch {
 	case x.only && r.any(write|mayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case r.has(denyoom) && !x.allowOOM && c.srv.outOfMemory(c.txn.Scratched()):
-		return errOOM
+	case r.has(denyoom) && !x.allowOOM && c.srv.outOfMemory(c.Txn.Scratched()):
+		return datatype.ErrOOM
 	}
 	return ""
 }
@@ -75,38 +79,38 @@ func (x *interpreter) refusal(r *row, known bool) string {
 // declared.
 func (x *interpreter) addKeys() error {
 	c := &x.call
-	at := c.row.places(c.args, c.pos, c.database)
+	at := c.row.places(c.Args, c.pos, c.Database)
 	c.pos = at.pos
 	tracks := c.tracks && c.row.has(readonly)
 	if tracks && !x.tracked { // as in Redis 7.0, the declared keys count as read
 		x.tracked = true
-		for _, i := range x.outer.keys {
-			c.remember(c.txn.KeyAt(i))
+		for _, i := range x.outer.Keys {
+			c.remember(c.Txn.KeyAt(i))
 		}
 	}
 	for i := range at.pos {
-		k := at.key(c.args, i)
+		k := at.key(c.Args, i)
 		if tracks {
 			c.remember(k)
 		}
-		switch t := c.txn; {
+		switch t := c.Txn; {
 		case c.srv.coordinator == nil:
 		case t.Len() == 0 || k.Slot != t.KeyAt(0).Slot:
-			c.fail("ERR Script attempted to access a non local key in a cluster node")
+			c.Fail("ERR Script attempted to access a non local key in a cluster node")
 			return nil
 		case t.Replicated() && (!t.Has(k) || c.row.has(typed|write)):
 			t.NeedLog()
 			return errAgain
 		}
-		before := c.txn.Len()
-		key, found := c.txn.More(k)
+		before := c.Txn.Len()
+		key, found := c.Txn.More(k)
 		if !found {
 			return errAgain
 		}
-		c.keys = append(c.keys, key)
-		if key == before && c.txn.Writes() && c.txn.Lapsed(key) { // beginEvents did not know this key
-			c.txn.Mark(key)
-			c.notify('x', "expired", len(c.keys)-1)
+		c.Keys = append(c.Keys, key)
+		if key == before && c.Txn.Writes() && c.Txn.Lapsed(key) { // beginEvents did not know this key
+			c.Txn.Mark(key)
+			c.Notify('x', "expired", len(c.Keys)-1)
 		}
 	}
 	return nil
@@ -115,11 +119,11 @@ func (x *interpreter) addKeys() error {
 // decide runs the handler of a command on keys.
 func (x *interpreter) decide() error {
 	c := &x.call
-	if c.failed {
+	if c.Failed {
 		return nil
 	}
 	err := c.srv.guarded(c.row.full, func() error {
-		c.decide(c.txn)
+		c.decide(c.Txn)
 		return nil
 	})
 	switch {
@@ -127,9 +131,9 @@ func (x *interpreter) decide() error {
 		return err
 	case err != nil:
 		return errPanicked
-	case c.txn.NeedsLog(), !c.txn.Replicated() && c.txn.Again():
+	case c.Txn.NeedsLog(), !c.Txn.Replicated() && c.Txn.Again():
 		return errAgain
-	case c.txn.Left() && !c.txn.Unlocked(): // the command is too large for the time with locks
+	case isLeaving(c.Txn): // the command is too large for the time with locks
 		return errLeaving
 	}
 	return nil
@@ -140,30 +144,30 @@ func (x *interpreter) decide() error {
 func (x *interpreter) callWithoutKeys() error {
 	c := &x.call
 	switch {
-	case c.row.full == "publish" && c.srv.reservesChannel(c.args[1]):
-		c.fail(errSentinelChannel)
+	case c.row.full == "publish" && c.srv.reservesChannel(c.Args[1]):
+		c.Fail(errSentinelChannel)
 		return nil
 	case c.row.full == "publish":
-		x.messages = append(x.messages, message{channelTopic, c.args[1], c.args[2]})
-		c.w.Int(int64(c.srv.hub.receivers(c.args[1])))
+		x.messages = append(x.messages, message{channelTopic, c.Args[1], c.Args[2]})
+		c.W.Int(int64(c.srv.hub.receivers(c.Args[1])))
 		return nil
 	case c.row.full == "spublish":
-		x.messages = append(x.messages, message{shardTopic, c.args[1], c.args[2]})
-		c.w.Int(int64(c.srv.hub.listeners(shardTopic, c.args[1])))
+		x.messages = append(x.messages, message{shardTopic, c.Args[1], c.Args[2]})
+		c.W.Int(int64(c.srv.hub.listeners(shardTopic, c.Args[1])))
 		return nil
 	case c.row.full == "swapdb" && x.outer.exec != nil:
-		c.fail("ERR SWAPDB is not available in scripts of a transaction")
+		c.Fail("ERR SWAPDB is not available in scripts of a transaction")
 		return nil
 	case c.row.full == "select":
-		if d := c.databaseArg(1); !c.failed {
+		if d := c.databaseArg(1); !c.Failed {
 			x.database = d
-			c.w.OK()
+			c.W.OK()
 		}
 		return nil
-	case c.srv.coordinator != nil && !c.row.has(anywhere) && (c.database == 0 || !c.row.has(readonly) || !c.txn.Logged()):
-		c.fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
+	case c.srv.coordinator != nil && !c.row.has(anywhere) && (c.Database == 0 || !c.row.has(readonly) || !c.Txn.Logged()):
+		c.Fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
 		return nil
-	case c.row.has(anywhere), c.txn.Unlocked():
+	case c.row.has(anywhere), c.Txn.Unlocked():
 		c.row.run(c)
 		return nil
 	}
@@ -191,7 +195,7 @@ func (x *interpreter) publish() {
 
 // inTurn returns the session if the command runs in its turn, or else nil.
 func (c *call) inTurn() *resp.Session {
-	if c.w != c.s.Writer() {
+	if c.W != c.s.Writer() {
 		return nil
 	}
 	return c.s
@@ -231,13 +235,13 @@ func (a *called) reset() {
 func (x *interpreter) note(r *row, took time.Duration, rejected bool) {
 	c, a := &x.call, x.outer.called
 	s := sample{row: r, took: took, rejected: rejected, hits: c.hits, misses: c.misses}
-	if reply := c.w.Bytes(); len(reply) > 0 && reply[0] == '-' {
-		s.failed, s.code = !rejected, errorCodeAt(c.w, 0)
+	if reply := c.W.Bytes(); len(reply) > 0 && reply[0] == '-' {
+		s.failed, s.code = !rejected, errorCodeAt(c.W, 0)
 		a.failure = append(a.failure[:0], bytes.TrimRight(reply, "\r\n")...)
 	}
 	a.samples = append(a.samples, s)
 	if !rejected && c.srv.monitors.any() && !r.any(skipMonitor|admin) {
-		a.lines = append(a.lines, monitorLine(time.Now(), c.database, "lua", c.withoutSecrets()))
+		a.lines = append(a.lines, monitorLine(time.Now(), c.Database, "lua", c.withoutSecrets()))
 	}
 	if len(a.samples) == maxCalled {
 		c.srv.stats.add(a.samples)

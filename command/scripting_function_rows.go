@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/lua"
 	"github.com/rldb/rldb/resp"
 )
@@ -37,21 +38,21 @@ func functionRows() []row {
 
 // cmdFcall calls a function. Its library may have to be compiled by this interpreter first.
 func cmdFcall(c *call) {
-	library := c.library(c.args[1])
+	library := c.library(c.Args[1])
 	if library == nil {
-		c.fail("ERR Function not found")
+		c.Fail("ERR Function not found")
 		return
 	}
-	if _, ok := parseInt(c.args[2]); !ok {
-		c.fail("ERR Bad number of keys provided")
+	if _, ok := datatype.ParseInt(c.Args[2]); !ok {
+		c.Fail("ERR Bad number of keys provided")
 		return
 	}
 	n := c.keyCount()
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	for i := range library.functions {
-		if f := &library.functions[i]; strings.EqualFold(f.Name, string(c.args[1])) {
+		if f := &library.functions[i]; strings.EqualFold(f.Name, string(c.Args[1])) {
 			c.runScript(&script{sha: f.Name, code: library.code, function: f.Name, rules: rulesOf(f.Flags)}, n)
 			return
 		}
@@ -75,7 +76,7 @@ func (c *call) changeLibraries(change func(srv *Server) (reply string, err error
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		switch reply, err := change(srv); {
 		case err != nil:
-			w.Error("ERR " + clean([]byte(err.Error())))
+			w.Error("ERR " + datatype.Clean([]byte(err.Error())))
 		case reply == "":
 			w.OK()
 		default:
@@ -87,19 +88,19 @@ func (c *call) changeLibraries(change func(srv *Server) (reply string, err error
 
 func cmdFunctionLoad(c *call) {
 	policy := restoreAppend
-	for i := 2; i < len(c.args)-1; i++ {
-		if !c.is(i, "REPLACE") {
-			c.fail("ERR Unknown option given: " + excerpt(c.args[i], 128))
+	for i := 2; i < len(c.Args)-1; i++ {
+		if !c.Is(i, "REPLACE") {
+			c.Fail("ERR Unknown option given: " + datatype.Excerpt(c.Args[i], 128))
 			return
 		}
 		policy = restoreReplace
 	}
-	text := string(c.args[len(c.args)-1])
+	text := string(c.Args[len(c.Args)-1])
 	c.changeLibraries(func(srv *Server) (string, error) { return srv.addLibraries(policy, text) })
 }
 
 func cmdFunctionDelete(c *call) {
-	name := string(c.args[2])
+	name := string(c.Args[2])
 	c.changeLibraries(func(srv *Server) (string, error) {
 		return "", srv.admin.scripts.libraries.replace(func(byName map[string]*library) error {
 			if byName[name] == nil {
@@ -113,10 +114,10 @@ func cmdFunctionDelete(c *call) {
 
 func cmdFunctionFlush(c *call) {
 	switch {
-	case len(c.args) > 3:
-		c.subcommandError()
-	case len(c.args) == 3 && !c.is(2, "SYNC") && !c.is(2, "ASYNC"):
-		c.fail("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
+	case len(c.Args) > 3:
+		c.SubcommandError()
+	case len(c.Args) == 3 && !c.Is(2, "SYNC") && !c.Is(2, "ASYNC"):
+		c.Fail("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
 	default:
 		c.changeLibraries(func(srv *Server) (string, error) {
 			_, err := srv.addLibraries(restoreFlush)
@@ -127,18 +128,18 @@ func cmdFunctionFlush(c *call) {
 
 func cmdFunctionRestore(c *call) {
 	policy := restoreAppend
-	if len(c.args) > 4 {
-		c.subcommandError()
+	if len(c.Args) > 4 {
+		c.SubcommandError()
 		return
 	}
-	if len(c.args) == 4 {
-		policy = restorePolicy(c.choice(3, "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+	if len(c.Args) == 4 {
+		policy = restorePolicy(c.Choice(3, "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
 			"APPEND", "REPLACE", "FLUSH"))
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
-	data := bytes.Clone(c.args[2])
+	data := bytes.Clone(c.Args[2])
 	c.changeLibraries(func(srv *Server) (string, error) {
 		texts, err := parseLibraries(data)
 		if err == nil {
@@ -151,24 +152,24 @@ func cmdFunctionRestore(c *call) {
 	})
 }
 
-func cmdFunctionDump(c *call) { c.w.Bulk(c.srv.admin.scripts.libraries.dump()) }
+func cmdFunctionDump(c *call) { c.W.Bulk(c.srv.admin.scripts.libraries.dump()) }
 
 func cmdFunctionList(c *call) {
 	var pattern []byte
 	withCode := false
-	for i := 2; i < len(c.args); i++ {
+	for i := 2; i < len(c.Args); i++ {
 		switch {
-		case !withCode && c.is(i, "WITHCODE"):
+		case !withCode && c.Is(i, "WITHCODE"):
 			withCode = true
-		case pattern == nil && c.is(i, "LIBRARYNAME"):
-			if i+1 == len(c.args) {
-				c.fail("ERR library name argument was not given")
+		case pattern == nil && c.Is(i, "LIBRARYNAME"):
+			if i+1 == len(c.Args) {
+				c.Fail("ERR library name argument was not given")
 				return
 			}
 			i++
-			pattern = c.args[i]
+			pattern = c.Args[i]
 		default:
-			c.fail("ERR Unknown argument " + excerpt(c.args[i], 128))
+			c.Fail("ERR Unknown argument " + datatype.Excerpt(c.Args[i], 128))
 			return
 		}
 	}

@@ -59,11 +59,11 @@ func (r *running) longest() any {
 func cmdScriptKill(c *call) {
 	switch all, killed := c.srv.admin.scripts.running.kill(); {
 	case all == 0:
-		c.fail("NOTBUSY No scripts in execution right now.")
+		c.Fail("NOTBUSY No scripts in execution right now.")
 	case killed == 0:
-		c.fail("UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait " +
+		c.Fail("UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait " +
 			"the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.")
 	default:
-		c.w.OK()
+		c.W.OK()
 	}
 }

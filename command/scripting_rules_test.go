@@ -3,6 +3,8 @@ package command
 import (
 	"strings"
 	"testing"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // TestScriptFlags checks what the flags of a script allow while maxmemory is exceeded.
@@ -11,9 +13,9 @@ func TestScriptFlags(t *testing.T) {
 	c := startAdminNode(t, func(s *Settings) { s.MaxMemory = 1 }).dial(2)
 	for _, tc := range []struct{ name, script, want string }{
 		{"EVAL", "return 1", ":1\r\n"},
-		{"EVAL", set, "-" + errOOM + " script: "},
-		{"EVAL", "#!lua\nreturn 1", "-" + errOOM + "\r\n"},
-		{"EVAL", "#!lua flags=\nreturn 1", "-" + errOOM + "\r\n"},
+		{"EVAL", set, "-" + datatype.ErrOOM + " script: "},
+		{"EVAL", "#!lua\nreturn 1", "-" + datatype.ErrOOM + "\r\n"},
+		{"EVAL", "#!lua flags=\nreturn 1", "-" + datatype.ErrOOM + "\r\n"},
 		{"EVAL", "#!lua flags=allow-oom\n" + set, "+OK\r\n"},
 		{"EVAL", "#!lua flags=no-writes\nreturn redis.call('get', KEYS[1])", "$1\r\nv\r\n"},
 		{"EVAL", "#!lua flags=no-writes,allow-oom\n" + set, "-ERR Write commands are not allowed from read-only scripts. "},

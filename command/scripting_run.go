@@ -11,7 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/lua"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -69,7 +71,7 @@ func newCallWriter(proto int) *resp.Writer {
 // runScript runs a script with n keys among its arguments.
 func (c *call) runScript(s *script, n int) {
 	if why := s.rules.refuse(c); why != "" {
-		c.fail(why)
+		c.Fail(why)
 		return
 	}
 	if c.called == nil {
@@ -81,19 +83,19 @@ func (c *call) runScript(s *script, n int) {
 	x := all.interpreter()
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
 	x.wrote.Store(false)
-	x.database, x.tracked = c.database, false
-	x.began, x.name = c.wall, s.function
-	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.args[3 : 3+n], Args: c.args[3+n:], Host: x, Out: c.w,
+	x.database, x.tracked = c.Database, false
+	x.began, x.name = c.Wall, s.function
+	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.Args[3 : 3+n], Args: c.Args[3+n:], Host: x, Out: c.W,
 		Limit: quickTime, Late: errLeaving,
-		Seed: uint64(c.wall.UnixNano())*0x9E3779B97F4A7C15>>16 ^ uint64(c.s.ID())} // the same when it runs again
-	mark := c.w.Len()
-	if !c.mayLeave() {
+		Seed: uint64(c.Wall.UnixNano())*0x9E3779B97F4A7C15>>16 ^ uint64(c.s.ID())} // the same when it runs again
+	mark := c.W.Len()
+	if !c.MayLeave() {
 		x.run.Limit, x.run.Late = cmp.Or(c.srv.Settings().ScriptTime, math.MaxInt64), errOvertime
-		if !c.txn.Unlocked() {
+		if !c.Txn.Unlocked() {
 			x.run.Limit = min(x.run.Limit, shortTime)
 		}
 	}
-	err := x.execute(!c.mayLeave())
+	err := x.execute(!c.MayLeave())
 	if len(x.messages) > 0 && !x.state.Ended() {
 		x.publish()
 	}
@@ -114,23 +116,10 @@ func (x *interpreter) execute(long bool) error {
 	return x.state.Run(&x.run)
 }
 
-// mayLeave reports whether a script can run again without locks.
-func (c *call) mayLeave() bool {
-	return !c.txn.Replicated() && !c.txn.Unlocked()
-}
-
-// leave makes the command run again without locks, and so the whole EXEC if it is part of one.
-func (c *call) leave() {
-	c.txn.Leave()
-	if c.exec != nil {
-		c.exec.left = true
-	}
-}
-
 // clean releases what the script has used.
 func (x *interpreter) clean() {
 	x.outer, x.run, x.messages = nil, lua.Run{}, nil
-	x.call = call{keys: x.call.keys[:0], pos: x.call.pos[:0]}
+	x.call = call{Call: datatype.Call{Keys: x.call.Keys[:0]}, pos: x.call.pos[:0]}
 	for i, w := range x.replies {
 		if cap(w.Bytes()) > keepArgs {
 			x.replies[i] = newCallWriter(w.Proto())
@@ -141,19 +130,19 @@ func (x *interpreter) clean() {
 // finishScript replies the error of a script, if there is one.
 func (c *call) finishScript(s *script, err error, mark int) {
 	if c.events != nil {
-		c.events.own = len(c.events.list) // the changes before an error are kept
+		c.events.Own = len(c.events.List) // the changes before an error are kept
 	}
 	var failed *lua.Error
 	switch {
 	case err == nil:
-		c.failed = bytes.HasPrefix(c.w.Bytes()[mark:], []byte("-"))
+		c.Failed = bytes.HasPrefix(c.W.Bytes()[mark:], []byte("-"))
 	case errors.Is(err, errLeaving):
-		c.w.Truncate(mark)
-		c.leave()
+		c.W.Truncate(mark)
+		c.Txn.Leave()
 	case errors.Is(err, errAgain):
-		c.w.Truncate(mark)
+		c.W.Truncate(mark)
 	case errors.As(err, &failed):
-		c.failInstead(mark, clean([]byte(failed.Text))+placeOf(s, failed))
+		c.FailInstead(mark, datatype.Clean([]byte(failed.Text))+placeOf(s, failed))
 	case errors.Is(err, lua.ErrKilled):
 		c.abandon(mark, "ERR Error running script: Script killed by user with SCRIPT KILL...")
 	case errors.Is(err, lua.ErrMemory):
@@ -167,9 +156,9 @@ func (c *call) finishScript(s *script, err error, mark int) {
 // abandon replies an error, and reverts all changes of the script. If it is part of an EXEC, these
 // cannot be told from those of the other commands, so the whole EXEC fails.
 func (c *call) abandon(mark int, text string) {
-	c.txn.Abandon()
+	c.Txn.Abandon()
 	c.dropEvents()
-	c.failInstead(mark, text)
+	c.FailInstead(mark, text)
 	if c.exec != nil {
 		c.exec.panicked = endedScript(text)
 	}
@@ -192,15 +181,15 @@ func placeOf(s *script, e *lua.Error) string {
 // outside of a transaction; but it may need one.
 func inTransaction(run handler) handler {
 	return func(c *call) {
-		if c.txn.Deciding() || c.srv.coordinator != nil || c.inExec {
+		if c.Txn.Deciding() || c.srv.coordinator != nil || c.InExec {
 			run(c)
 			return
 		}
-		c.from = c.w.Len()
-		if c.srv.store.Try(c.txn) {
+		c.from = c.W.Len()
+		if c.srv.store.Try(c.Txn) {
 			c.wk.tried(c, c.from)
 		} else {
-			c.w.Truncate(c.from)
+			c.W.Truncate(c.from)
 			c.wk.start(c)
 		}
 	}
@@ -213,3 +202,6 @@ func logScript(log *slog.Logger, level int, text string) {
 	levels := [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelInfo, slog.LevelWarn}
 	log.Log(context.Background(), levels[level], "a script says", "text", text)
 }
+
+// isLeaving reports whether a command has asked that its transaction runs again without locks.
+func isLeaving(t *replica.Txn) bool { return t.Left() && !t.Unlocked() }

@@ -29,8 +29,8 @@ func sentinelRows() []row {
 		ask("master", 3, ofGroup(func(c *call, g *group) { c.reply(g.describeMaster()) }), "2.8.4",
 			"Returns the state of the node that clients should use.", name),
 		ask("sentinels", 3, ofGroup(cmdSentinelOthers), "2.8.4", "Lists the other members.", name),
-		ask("replicas", 3, ofGroup(func(c *call, _ *group) { c.w.Array(0) }), "5.0.0", noReplicas, name),
-		ask("slaves", 3, ofGroup(func(c *call, _ *group) { c.w.Array(0) }), "2.8.0", noReplicas, name),
+		ask("replicas", 3, ofGroup(func(c *call, _ *group) { c.W.Array(0) }), "5.0.0", noReplicas, name),
+		ask("slaves", 3, ofGroup(func(c *call, _ *group) { c.W.Array(0) }), "2.8.0", noReplicas, name),
 		ask("ckquorum", 3, ofGroup(cmdSentinelQuorum), "2.8.4", "Checks that a majority of the members answers.", name),
 		ask("myid", 2, func(c *call, _ *group) { cmdClusterMyID(c) }, "6.2.0", "Returns the ID of this node.", ""),
 		help,
@@ -64,12 +64,12 @@ func asSentinel(run func(*call, *group)) handler {
 		g := &group{name: c.srv.sentinelName(), tls: c.s.TLS()}
 		switch v := c.view; {
 		case g.name == "":
-			c.fail(errNoSentinel)
+			c.Fail(errNoSentinel)
 			return
 		case v == nil:
 			g.master, g.usable = c.standalone(), true
 		case !c.srv.Settings().Forward:
-			c.fail(errSentinelForward)
+			c.Fail(errSentinelForward)
 			return
 		default:
 			g.master, g.usable = v.master()
@@ -87,8 +87,8 @@ func asSentinel(run func(*call, *group)) handler {
 // ofGroup checks the master name before it calls run.
 func ofGroup(run func(*call, *group)) func(*call, *group) {
 	return func(c *call, g *group) {
-		if string(c.args[2]) != g.name {
-			c.fail("ERR No such master with that name")
+		if string(c.Args[2]) != g.name {
+			c.Fail("ERR No such master with that name")
 			return
 		}
 		run(c, g)
@@ -130,8 +130,8 @@ func (m *Member) moveTo(address string) {
 
 // cmdSentinelAddress replies nil if it knows no usable master. Clients then ask the next Sentinel.
 func cmdSentinelAddress(c *call, g *group) {
-	if string(c.args[2]) != g.name || !g.usable {
-		c.w.NullArray()
+	if string(c.Args[2]) != g.name || !g.usable {
+		c.W.NullArray()
 		return
 	}
 	c.reply([]string{g.master.Host, strconv.Itoa(g.master.port(g.tls))})
@@ -151,9 +151,9 @@ func cmdSentinelQuorum(c *call, g *group) {
 		alive += bit(m.Health == Alive)
 	}
 	if text := strconv.Itoa(alive) + " usable Sentinels. "; alive < g.quorum() {
-		c.fail("NOQUORUM " + text + "A majority of the members is needed")
+		c.Fail("NOQUORUM " + text + "A majority of the members is needed")
 	} else {
-		c.w.Status("OK " + text + "Quorum and failover authorization can be reached")
+		c.W.Status("OK " + text + "Quorum and failover authorization can be reached")
 	}
 }
 

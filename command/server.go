@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -37,6 +38,17 @@ type Settings struct {
 	Events           string // the letters of notify-keyspace-events, without A
 	BlockEntries     int    // stream-node-max-entries
 	BlockBytes       int64  // stream-node-max-bytes
+}
+
+// Small is the largest sizes for which a collection has Redis's encoding of a small one. How it is
+// stored does not depend on them.
+type Small struct {
+	HashFields    int
+	HashBytes     int64 // of a field or a value
+	SetIntegers   int
+	SortedMembers int
+	SortedBytes   int64 // of a member
+	SparseBytes   int64 // of a HyperLogLog; how it is stored does depend on this
 }
 
 // evicts reports whether keys are removed at the limit of memory.
@@ -101,6 +113,7 @@ type TempFile interface {
 // time; each of its parts has its own lock.
 type Server struct {
 	table    *table
+	env      datatype.Env // for the commands on values
 	syncs    atomic.Int32 // transfers under way
 	store    *replica.Store
 	front    Front
@@ -166,6 +179,7 @@ func New(o Options) *Server {
 		s.records, s.quorums = ownRecords{o.Store}, Quorums{N: 1, R: 1, W: 1}
 	}
 	s.inOrder = o.Store.InOrder()
+	s.initEnv()
 	var rows int
 	s.table, rows = newTable()
 	s.stats.init(rows)
@@ -199,6 +213,7 @@ func (s *Server) Settings() *Settings { return s.settings.Load() }
 // SetSettings replaces the settings. Calls must not overlap.
 func (s *Server) SetSettings(v Settings) {
 	old := s.settings.Swap(&v)
+	s.env.Settings.Store(v.forValues())
 	s.store.SetPolicy(v.Eviction)
 	if v.RequirePass != old.RequirePass {
 		s.followPassword(v.RequirePass)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 func TestSets(t *testing.T) {
@@ -54,11 +56,11 @@ func TestSetsRefuse(t *testing.T) {
 	playInOneSlot(t, []genericStep{
 		{"SET string v", "+OK"},
 		{"SADD s a", ":1"},
-		{"SADD string a", "-" + errWrongType},
-		{"SMOVE s string a", "-" + errWrongType},
-		{"SMOVE string s a", "-" + errWrongType},
-		{"SINTER missing string", "-" + errWrongType},
-		{"SUNIONSTORE s s string", "-" + errWrongType},
+		{"SADD string a", "-" + datatype.ErrWrongType},
+		{"SMOVE s string a", "-" + datatype.ErrWrongType},
+		{"SMOVE string s a", "-" + datatype.ErrWrongType},
+		{"SINTER missing string", "-" + datatype.ErrWrongType},
+		{"SUNIONSTORE s s string", "-" + datatype.ErrWrongType},
 		{"SPOP string x", "-ERR value is out of range, must be positive"},
 		{"SPOP s -1", "-ERR value is out of range, must be positive"},
 		{"SPOP s 1 x", "-ERR syntax error"},
@@ -71,7 +73,7 @@ func TestSetsRefuse(t *testing.T) {
 		{"SINTERCARD 1 s LIMIT x", "-ERR LIMIT can't be negative"},
 		{"SINTERCARD 1 s LIMIT", "-ERR syntax error"},
 		{"SINTERCARD 1 string FOO", "-ERR syntax error"},
-		{"SINTERCARD 1 string", "-" + errWrongType},
+		{"SINTERCARD 1 string", "-" + datatype.ErrWrongType},
 		{"SMEMBERS s", `["a"]`},
 	})
 }

@@ -52,14 +52,14 @@ func (s *Server) slow(e slowEntry, r *row, took time.Duration) {
 
 // slowEntryOf copies the parts of a command that the slow log shows.
 func slowEntryOf(c *call) slowEntry {
-	e := slowEntry{at: c.wall.Unix(), addr: c.s.Remote()}
+	e := slowEntry{at: c.Wall.Unix(), addr: c.s.Remote()}
 	c.cl.mu.Lock()
 	e.name = c.cl.name
 	c.cl.mu.Unlock()
-	e.args = make([]string, 0, min(len(c.args), slowArgs))
+	e.args = make([]string, 0, min(len(c.Args), slowArgs))
 	for i, a := range c.withoutSecrets() {
-		if i == slowArgs-1 && len(c.args) > slowArgs {
-			e.args = append(e.args, fmt.Sprintf("... (%d more arguments)", len(c.args)-slowArgs+1))
+		if i == slowArgs-1 && len(c.Args) > slowArgs {
+			e.args = append(e.args, fmt.Sprintf("... (%d more arguments)", len(c.Args)-slowArgs+1))
 			break
 		}
 		if len(a) > slowArgLen {
@@ -116,7 +116,7 @@ func slowlogRows() []row {
 		{name: "get", arity: -2, flags: ask, run: upTo(3, cmdSlowlogGet),
 			since: "2.2.12", complexity: "O(N) with N entries.", syntax: "[count:integer]",
 			summary: "Returns the latest slow commands. The default count is 10, and -1 means all."},
-		{name: "len", arity: 2, flags: ask, run: func(c *call) { c.w.Int(int64(c.srv.slowlog.len())) }, since: "2.2.12",
+		{name: "len", arity: 2, flags: ask, run: func(c *call) { c.W.Int(int64(c.srv.slowlog.len())) }, since: "2.2.12",
 			complexity: "O(1)", summary: "Returns the number of entries in the slow log."},
 		{name: "reset", arity: 2, flags: ask, run: cmdSlowlogReset, since: "2.2.12", complexity: "O(N) with N entries.",
 			summary: "Empties the slow log."},
@@ -128,15 +128,15 @@ func slowlogRows() []row {
 
 func cmdSlowlogReset(c *call) {
 	c.srv.slowlog.reset()
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdSlowlogGet(c *call) {
 	count := int64(10)
-	if len(c.args) == 3 {
-		count = c.intIn(2, -1, math.MaxInt64, "ERR count should be greater than or equal to -1")
+	if len(c.Args) == 3 {
+		count = c.IntIn(2, -1, math.MaxInt64, "ERR count should be greater than or equal to -1")
 	}
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	entries := arrayOf{}

@@ -90,7 +90,7 @@ func TestSlowlogKeepsNoPasswords(t *testing.T) {
 		var words []string
 		c := call{row: &row{full: tc.row}}
 		for _, w := range strings.Fields(tc.words) {
-			c.args = append(c.args, []byte(w))
+			c.Args = append(c.Args, []byte(w))
 		}
 		for _, a := range c.withoutSecrets() {
 			words = append(words, string(a))

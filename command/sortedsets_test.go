@@ -1,11 +1,9 @@
 package command
 
 import (
-	"math"
-	"strconv"
 	"testing"
 
-	"pgregory.net/rapid"
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // playScores is playInOneSlot in RESP2, where scores are strings.
@@ -52,7 +50,7 @@ func TestZAddErrors(t *testing.T) {
 		{"ZADD s GT LT x a", "-ERR GT, LT, and/or NX options at the same time are not compatible"},
 		{"ZADD s INCR 1 a 2 b", "-ERR INCR option supports a single increment-element pair"},
 		{"ZADD s 1 a x b", "-ERR value is not a valid float"},
-		{"ZADD s 1 a", "-" + errWrongType},
+		{"ZADD s 1 a", "-" + datatype.ErrWrongType},
 		{"ZADD z 1 b x c", "-ERR value is not a valid float"},
 		{"ZINCRBY z -inf a", "-ERR resulting score is not a number (NaN)"},
 		{"ZRANGE z 0 -1", `["a"]`},
@@ -141,7 +139,7 @@ func TestZRangeErrors(t *testing.T) {
 		{"ZCOUNT s 1 (x", notFloat},
 		{"ZRANGEBYLEX s a +", notName},
 		{`ZLEXCOUNT s - ""`, notName},
-		{"ZRANGE s 0 1", "-" + errWrongType},
+		{"ZRANGE s 0 1", "-" + datatype.ErrWrongType},
 	})
 }
 
@@ -162,7 +160,7 @@ func TestZPop(t *testing.T) {
 		{"ZMPOP 1 z MIN COUNT 0", "-ERR count should be greater than 0"},
 		{"ZMPOP 3 z s MIN", "-ERR syntax error"},
 		{"ZMPOP 1 z MIDDLE", "-ERR syntax error"},
-		{"ZMPOP 2 z s MIN", "-" + errWrongType},
+		{"ZMPOP 2 z s MIN", "-" + datatype.ErrWrongType},
 	})
 }
 
@@ -195,54 +193,13 @@ func TestZCombineErrors(t *testing.T) {
 		{"ZUNION 0 x", "-ERR at least 1 input key is needed for 'zunion' command"},
 		{"ZUNIONSTORE d x x", "-ERR value is not an integer or out of range"},
 		{"ZUNION 3 x s", "-ERR syntax error"},
-		{"ZUNION 1 s FOO", "-" + errWrongType},
+		{"ZUNION 1 s FOO", "-" + datatype.ErrWrongType},
 		{"ZUNION 1 x WEIGHTS", "-ERR syntax error"},
 		{"ZUNION 1 x WEIGHTS x", "-ERR weight value is not a float"},
 		{"ZUNION 1 x AGGREGATE AVG", "-ERR syntax error"},
 		{"ZUNIONSTORE d 1 x WITHSCORES", "-ERR syntax error"},
 		{"ZDIFF 1 x WEIGHTS 1", "-ERR syntax error"},
 		{"ZINTERCARD 1 x LIMIT -1", "-ERR LIMIT can't be negative"},
-	})
-}
-
-func TestParseFloat(t *testing.T) {
-	for _, x := range []struct {
-		text        string
-		want        float64
-		inRange, ok bool
-	}{
-		{"1.5", 1.5, true, true},
-		{"+.5e1", 5, true, true},
-		{"0x10", 16, true, true},
-		{"-0X.8P1", -1, true, true},
-		{"0x0", 0, true, true},
-		{"0e999", 0, true, true},
-		{"-Infinity", math.Inf(-1), true, true},
-		{"1e400", math.Inf(1), false, true},
-		{"1e-400", 0, false, true},
-		{"0x1p-2000", 0, false, true},
-		{"5e-324", 5e-324, true, true},
-		{"nan", 0, false, false},
-		{"0x", 0, false, false},
-		{"0x1_0", 0, false, false},
-		{"1e", 0, false, false},
-		{" 1", 0, false, false},
-		{"", 0, false, false},
-	} {
-		f, inRange, ok := parseFloat(x.text)
-		if f != x.want || inRange != x.inRange || ok != x.ok {
-			t.Errorf("%q: %g, %v, %v; want %g, %v, %v", x.text, f, inRange, ok, x.want, x.inRange, x.ok)
-		}
-	}
-}
-
-// TestFloatsSurvive checks that a score which a client reads and writes back does not change.
-func TestFloatsSurvive(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		f := rapid.Float64().Draw(t, "f")
-		if got, inRange, ok := parseFloat(string(appendFloat(nil, f))); got != f || !inRange || !ok {
-			t.Fatalf("%s becomes %s", strconv.FormatFloat(f, 'g', -1, 64), strconv.FormatFloat(got, 'g', -1, 64))
-		}
 	})
 }
 
@@ -264,7 +221,7 @@ func TestWaitingForMembers(t *testing.T) {
 	playScores(t, []genericStep{
 		{"SET s x", "+OK"},
 		{"BZPOPMIN s x", "-ERR timeout is not a float or out of range"},
-		{"BZPOPMIN none s 0", "-" + errWrongType},
+		{"BZPOPMIN none s 0", "-" + datatype.ErrWrongType},
 		{"BZMPOP -1 0 s MIN", "-ERR timeout is negative"},
 		{"BZMPOP 0 0 s MIN", "-ERR numkeys should be greater than 0"},
 		{"BZPOPMIN none 0.001", "*-1"},

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/prefetch"
 	"github.com/rldb/rldb/replication/coordinator"
@@ -50,7 +51,7 @@ type started struct {
 		bytes  [128]byte
 		words  [4][]byte
 		keys   [1]int
-		opened [1]opened
+		opened [1]datatype.Opened
 	}
 }
 
@@ -85,7 +86,7 @@ func (w *worker) start(c *call) {
 	x.overlaps = c.cl.admit(x)
 	x.later = c.s.Later(!x.overlaps)
 	x.later.Then(x.ended)
-	x.call.w = x.later.Writer()
+	x.call.W = x.later.Writer()
 	c.pending = true
 	w.srv.inFlight.Add(1)
 	if w.srv.coordinator == nil {
@@ -107,7 +108,7 @@ func (w *worker) start(c *call) {
 func (x *started) prepare() {
 	c := &x.call
 	c.inCluster(&x.request, x, x, c.flags())
-	x.request.Overwrite = c.row.isOverwrite(c.args)
+	x.request.Overwrite = c.row.isOverwrite(c.Args)
 	if c.bundle != nil && c.bundle.loose != notLoose {
 		x.request.Parts = x
 		x.parts.open.Store(1)
@@ -169,22 +170,22 @@ func (w *worker) newStarted(c *call) *started {
 	} else {
 		x.takeBundle(c.bundle)
 	}
-	x.keys = append(x.keys[:0], c.keys...)
+	x.keys = append(x.keys[:0], c.Keys...)
 	if c.key.Name != nil { // its only key, whose position was already known
 		x.txn.Rename(0, x.args[c.row.first])
 	}
 	for i, p := range c.pos {
 		x.txn.Rename(x.keys[i], x.args[p])
 	}
-	x.call.args = x.args[:len(c.args)]
-	x.call.keys = x.keys
+	x.call.Args = x.args[:len(c.Args)]
+	x.call.Keys = x.keys
 	x.call.pos = nil
-	x.call.txn = x.txn
+	x.call.Txn = x.txn
 	x.call.key.Name = nil
-	x.call.opened = x.few.opened[:0]
+	x.call.Opened = x.few.opened[:0]
 	if c.events != nil {
 		x.events, w.events = w.events, events{}
-		x.call.events = &x.events
+		x.call.collectEvents(&x.events)
 	}
 	return x
 }
@@ -203,12 +204,12 @@ func (x *started) takeBundle(b *bundle) {
 // keepArgs makes the arguments valid until the end of a command that continues outside of the
 // session's turn. It copies them to buf, or keeps the session's input if they are large.
 func (c *call) keepArgs(buf []byte, args [][]byte) (*resp.Kept, []byte, [][]byte) {
-	if c.s.Input() >= engine.Large && wordBytes(c.args) >= engine.Large {
+	if c.s.Input() >= engine.Large && wordBytes(c.Args) >= engine.Large {
 		if kept := c.s.Keep(); kept != nil {
-			return kept, buf, append(args, c.args...)
+			return kept, buf, append(args, c.Args...)
 		}
 	}
-	buf, args = copyWords(buf, args, c.args)
+	buf, args = copyWords(buf, args, c.Args)
 	return nil, buf, args
 }
 
@@ -238,14 +239,14 @@ func (x *started) Decide(t *replica.Txn) { x.call.decideAlone(t) }
 // decideAlone is the Decide of a command that has a writer of its own.
 func (c *call) decideAlone(t *replica.Txn) {
 	c.unwait()
-	c.w.Truncate(0)
-	c.failed = false
+	c.W.Truncate(0)
+	c.Failed = false
 	c.hits = 0
 	c.misses = 0
 	c.versions = c.versions[:0]
 	c.beginEvents(t)
 	if err := c.decideLate(t); err != nil {
-		c.failInstead(0, storeError(err))
+		c.FailInstead(0, storeError(err))
 	}
 	c.orderEvents(t)
 }
@@ -255,10 +256,10 @@ func (c *call) decideAlone(t *replica.Txn) {
 // store does not know of yet. It returns an error if the command has panicked, or has exceeded a bound of
 // a cluster. The whole transaction changes nothing then.
 func (c *call) decideLate(t *replica.Txn) error {
-	mark := c.w.Len()
+	mark := c.W.Len()
 	err := c.srv.guarded(c.row.full, func() error {
 		if c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()) {
-			c.fail(errOOM)
+			c.Fail(datatype.ErrOOM)
 		} else if c.bundle != nil {
 			c.bundle.decide(c, t)
 		} else {
@@ -266,8 +267,8 @@ func (c *call) decideLate(t *replica.Txn) error {
 		}
 		return nil
 	})
-	if c.w.TooLong() && c.srv.coordinator != nil { // the writer may not be the client's, which would close it
-		c.w.Restart(mark)
+	if c.W.TooLong() && c.srv.coordinator != nil { // the writer may not be the client's, which would close it
+		c.W.Restart(mark)
 		err = errReplyTooLong
 	}
 	if err != nil {
@@ -325,7 +326,7 @@ func (x *started) finish() bool {
 		x.takeParts()
 	}
 	if x.overlaps {
-		c.cl.complete(x, c.w.Len())
+		c.cl.complete(x, c.W.Len())
 	}
 	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
 		c.bundle.executed(c, took)

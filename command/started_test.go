@@ -349,7 +349,7 @@ func TestWatchThatWaits(t *testing.T) {
 func TestPanicOnThePool(t *testing.T) {
 	n, _ := startSlowNode(t, func(s *Server) {
 		s.table.find([]byte("append")).run = func(c *call) {
-			c.set(0, []byte("half"), 0)
+			c.Set(0, []byte("half"), 0)
 			panic("boom")
 		}
 	})

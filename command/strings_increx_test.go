@@ -73,8 +73,9 @@ func TestIncrEXByFloat(t *testing.T) {
 
 // hugeFloat returns sign*1e4932 as a bulk string. This number does not change if 1 is added.
 func hugeFloat(sign int) string {
-	f, _ := parseLongDouble([]byte("1e4932"))
-	text := string(appendLongDouble(nil, f.Mul(f, big.NewFloat(float64(sign)))))
+	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(4932), nil)
+	power.Mul(power, big.NewInt(int64(sign)))
+	text := new(big.Float).SetPrec(64).SetInt(power).Text('f', 0)
 	return "$" + strconv.Itoa(len(text)) + " " + text
 }
 

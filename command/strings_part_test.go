@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 func TestStringParts(t *testing.T) {
@@ -70,7 +72,7 @@ func TestStringLengthLimit(t *testing.T) {
 	set := *n.srv.Settings()
 	set.MaxBulk = 10
 	n.srv.SetSettings(set)
-	const tooLong = "-" + errTooLong
+	const tooLong = "-" + datatype.ErrTooLong
 	n.play(t, []stringsStep{
 		{"SET k 12345678", "+OK"},
 		{"APPEND k 90", ":10"},

@@ -56,7 +56,10 @@ func TestPartsOfLargeValues(t *testing.T) {
 				want = strconv.Quote(string(v[at:min(at+6, len(v))]))
 			case 5:
 				do("GETBIT", "k", 8*at+7)
-				want = fmt.Sprint(":", bitAt(v, int64(8*at+7)))
+				want = ":0"
+				if at < len(v) {
+					want = fmt.Sprint(":", v[at]&1)
+				}
 			case 6:
 				do("STRLEN", "k")
 				want = fmt.Sprint(":", len(v))

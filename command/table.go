@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // table finds rows by name. It does not change once clients are served.
@@ -18,25 +20,20 @@ type table struct {
 // maxName is the length of the longest name. Longer words are not commands.
 const maxName = 32
 
-// allRows returns the whole command table. Each group has files of its own.
+// allRows returns the whole command table: the commands on values, and those of this package. Each group has files of
+// its own.
 func allRows() []row {
-	var all []row
+	all := rowsOfValues(datatype.Rows())
 	for _, group := range []struct {
 		name string // of the rows that name no other group
 		rows []row
 	}{
-		{"hash", hashRows()}, {"list", listRows()}, {"set", setRows()}, {"sorted-set", sortedSetRows()},
-		{"stream", streamRows()}, {"geo", geoRows()}, {"hyperloglog", hyperLogLogRows()},
-		{"string", stringRows()}, {"bitmap", bitmapRows()}, {"generic", genericRows()}, {"generic", sortRows()},
+		{"generic", slices.Concat(databaseRows(), keyspaceRows(), exportRows(), []row{waitRow(), waitAOFRow()})},
 		{"transactions", transactionRows()}, {"connection", connectionRows()}, {"server", serverRows()},
 		{"pubsub", pubsubRows()}, {"scripting", scriptingRows()}, {"cluster", clusterRows()}, {"string", rldbRows()},
-		{"generic", exportRows()},
 	} {
 		for _, r := range group.rows {
 			r.group = cmp.Or(r.group, group.name)
-			if slices.Contains(collectionGroups, r.group) {
-				r.flags |= typed
-			}
 			if r.has(wholeRecord) { // it cannot be a part of a transaction on values
 				r.flags |= noMulti | noscript
 			}
@@ -45,9 +42,6 @@ func allRows() []row {
 	}
 	return all
 }
-
-// collectionGroups are the groups of commands on collections.
-var collectionGroups = []string{"hash", "list", "set", "sorted-set", "stream", "geo"}
 
 // stringGroups are the groups of commands on strings.
 var stringGroups = []string{"string", "bitmap", "hyperloglog"}

@@ -238,6 +238,7 @@ func (s *Server) SetTopology(t *Topology) {
 		s.seeking.begin(pauseAll, seekTimeout)
 	}
 	t.taken = t.takenSince(old)
+	s.env.MaxChange.Store(s.maxChange(t))
 	s.topology.Store(t)
 	s.dropShardTopics(t)
 	s.announceMaster(t)
@@ -307,8 +308,8 @@ const seekTimeout = 2 * time.Second
 // slots returns the slots whose keys this node shows: those whose primary it is, or the connection's
 // database if that is not 0, or if there is no cluster. A client can add up the results of all primaries.
 func (c *call) slots() *replica.SlotSet {
-	if c.view == nil || c.database != 0 {
-		return replica.Database(c.database)
+	if c.view == nil || c.Database != 0 {
+		return replica.Database(c.Database)
 	}
 	return c.view.mine
 }

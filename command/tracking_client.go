@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/resp"
 )
@@ -25,7 +26,7 @@ const (
 
 func cmdClientTracking(c *call) {
 	t := c.trackingOptions()
-	if c.failed {
+	if c.Failed {
 		return
 	}
 	on := c.onArg()
@@ -33,19 +34,19 @@ func cmdClientTracking(c *call) {
 		c.continueTracking(t)
 	}
 	switch {
-	case c.failed:
+	case c.Failed:
 		return
 	case on:
 		c.srv.tracking.start(c.cl, t)
 		c.cl.mark(markRedirectBroken, false)
 		c.s.KeepOrder(true)
-		if c.inExec && !c.tracks && !t.broadcast {
+		if c.InExec && !c.tracks && !t.broadcast {
 			c.srv.tracking.expireAll(c.cl) // the keys of this transaction were not remembered
 		}
 	default:
 		c.stopTracking()
 	}
-	c.w.OK()
+	c.W.OK()
 }
 
 func (c *call) stopTracking() {
@@ -57,21 +58,21 @@ func (c *call) stopTracking() {
 
 func (c *call) trackingOptions() *tracker {
 	t := new(tracker)
-	c.options(3, "BCAST", &t.broadcast, "OPTIN", &t.optIn, "OPTOUT", &t.optOut, "NOLOOP", &t.noLoop,
+	c.Options(3, "BCAST", &t.broadcast, "OPTIN", &t.optIn, "OPTOUT", &t.optOut, "NOLOOP", &t.noLoop,
 		"PREFIX", func(i int) {
-			if len(t.prefixes) == mostPrefixes || len(c.args[i]) > longestPrefix {
-				c.fail(errPrefixes)
+			if len(t.prefixes) == mostPrefixes || len(c.Args[i]) > longestPrefix {
+				c.Fail(errPrefixes)
 				return
 			}
-			t.prefixes = append(t.prefixes, string(c.args[i]))
+			t.prefixes = append(t.prefixes, string(c.Args[i]))
 		},
 		"REDIRECT", func(i int) {
 			if t.redirect != 0 {
-				c.fail("ERR A client can only redirect to a single other client")
+				c.Fail("ERR A client can only redirect to a single other client")
 			}
-			t.redirect = c.intArg(i)
+			t.redirect = c.IntArg(i)
 			if c.srv.clients.get(t.redirect) == nil {
-				c.fail("ERR The client ID you want redirect to does not exist")
+				c.Fail("ERR The client ID you want redirect to does not exist")
 			}
 		})
 	return t
@@ -88,15 +89,15 @@ func (c *call) continueTracking(t *tracker) {
 	}
 	switch {
 	case !t.broadcast && len(t.prefixes) > 0:
-		c.fail("ERR PREFIX option requires BCAST mode to be enabled")
+		c.Fail("ERR PREFIX option requires BCAST mode to be enabled")
 	case old.broadcast != t.broadcast:
-		c.fail("ERR You can't switch BCAST mode on/off" + restart)
+		c.Fail("ERR You can't switch BCAST mode on/off" + restart)
 	case t.broadcast && (t.optIn || t.optOut):
-		c.fail("ERR OPTIN and OPTOUT are not compatible with BCAST")
+		c.Fail("ERR OPTIN and OPTOUT are not compatible with BCAST")
 	case t.optIn && t.optOut:
-		c.fail("ERR You can't specify both OPTIN mode and OPTOUT mode")
+		c.Fail("ERR You can't specify both OPTIN mode and OPTOUT mode")
 	case t.optIn && old.optOut, t.optOut && old.optIn:
-		c.fail("ERR You can't switch OPTIN/OPTOUT mode" + restart)
+		c.Fail("ERR You can't switch OPTIN/OPTOUT mode" + restart)
 	}
 	for i, prefix := range t.prefixes {
 		c.mustNotOverlap(prefix, "an existing", old.prefixes)
@@ -107,14 +108,14 @@ func (c *call) continueTracking(t *tracker) {
 	}
 	t.prefixes = slices.Compact(slices.Sorted(slices.Values(append(t.prefixes, old.prefixes...))))
 	if len(t.prefixes) > mostPrefixes {
-		c.fail(errPrefixes)
+		c.Fail(errPrefixes)
 	}
 }
 
 func (c *call) mustNotOverlap(prefix, which string, others []string) {
 	for _, other := range others {
-		if !c.failed && (strings.HasPrefix(prefix, other) || strings.HasPrefix(other, prefix)) {
-			c.fail("ERR Prefix '" + clean([]byte(prefix)) + "' overlaps with " + which + " prefix '" + clean([]byte(other)) +
+		if !c.Failed && (strings.HasPrefix(prefix, other) || strings.HasPrefix(other, prefix)) {
+			c.Fail("ERR Prefix '" + datatype.Clean([]byte(prefix)) + "' overlaps with " + which + " prefix '" + datatype.Clean([]byte(other)) +
 				"'. Prefixes for a single client must not overlap.")
 		}
 	}
@@ -123,18 +124,18 @@ func (c *call) mustNotOverlap(prefix, which string, others []string) {
 func cmdClientCaching(c *call) {
 	t := c.cl.tracker.Load()
 	if t == nil {
-		c.fail("ERR CLIENT CACHING can be called only when the client is in tracking mode with " +
+		c.Fail("ERR CLIENT CACHING can be called only when the client is in tracking mode with " +
 			"OPTIN or OPTOUT mode enabled")
 		return
 	}
-	switch yes := c.choice(2, errSyntax, "YES", "NO") == 0; {
+	switch yes := c.Choice(2, datatype.ErrSyntax, "YES", "NO") == 0; {
 	case yes && !t.optIn:
-		c.fail("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.")
+		c.Fail("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.")
 	case !yes && !t.optOut:
-		c.fail("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.")
+		c.Fail("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.")
 	}
-	c.cl.caching = c.cl.caching || !c.failed && !c.inExec
-	c.ok()
+	c.cl.caching = c.cl.caching || !c.Failed && !c.InExec
+	c.OK()
 }
 
 // redirection returns the reply of CLIENT GETREDIR. Any goroutine may call it.
@@ -189,7 +190,7 @@ func (c *call) track(r *row, keys []int) {
 	isScript := r.has(noMandatoryKeys)
 	if !isScript && r.has(readonly) || isScript && (c.srv.coordinator != nil || r.has(readonly) && c.srv.inOrder) {
 		for _, i := range keys {
-			c.remember(c.txn.KeyAt(i))
+			c.remember(c.Txn.KeyAt(i))
 		}
 	}
 }

@@ -34,22 +34,22 @@ const (
 
 func cmdMulti(c *call) {
 	if c.cl.multi {
-		c.fail("ERR MULTI calls can not be nested")
+		c.Fail("ERR MULTI calls can not be nested")
 		return
 	}
 	c.cl.multi = true
 	c.cl.queueN.Store(0)
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdDiscard(c *call) {
 	if !c.cl.multi {
-		c.fail("ERR DISCARD without MULTI")
+		c.Fail("ERR DISCARD without MULTI")
 		return
 	}
 	c.cl.dropQueue()
 	c.cl.dropWatches()
-	c.w.OK()
+	c.W.OK()
 }
 
 // watchCost is the approximate memory of a watched key besides its name.
@@ -73,9 +73,9 @@ type watch struct {
 
 // cmdWatch runs while its keys are locked and reads their versions.
 func cmdWatch(c *call) {
-	for _, i := range c.keys {
-		k := c.txn.KeyAt(i)
-		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, c.txn.Version(i)})
+	for _, i := range c.Keys {
+		k := c.Txn.KeyAt(i)
+		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, c.Txn.Version(i)})
 	}
 }
 
@@ -84,7 +84,7 @@ func cmdWatch(c *call) {
 func watchFound(c *call) {
 	cl := c.cl
 	if cl.multi {
-		c.fail("ERR WATCH inside MULTI is not allowed")
+		c.Fail("ERR WATCH inside MULTI is not allowed")
 		return
 	}
 	size := int64(0)
@@ -92,7 +92,7 @@ func watchFound(c *call) {
 		size += int64(len(v.key.name)) + watchCost
 	}
 	if limit := c.srv.Settings().MaxQuery; limit > 0 && cl.watchMem+size > limit {
-		c.fail(errWatchTooBig)
+		c.Fail(errWatchTooBig)
 		return
 	}
 	cl.mu.Lock()
@@ -108,12 +108,12 @@ func watchFound(c *call) {
 	cl.watchN.Store(int32(len(cl.watched)))
 	cl.mu.Unlock()
 	cl.weigh()
-	c.w.OK()
+	c.W.OK()
 }
 
 func cmdUnwatch(c *call) {
 	c.cl.dropWatches()
-	c.w.OK()
+	c.W.OK()
 }
 
 // enqueue queues a command for EXEC. client-query-buffer-limit bounds the queue, like an unfinished
@@ -121,15 +121,15 @@ func cmdUnwatch(c *call) {
 func (c *call) enqueue() {
 	cl := c.cl
 	if cl.doomed {
-		c.w.Status("QUEUED")
+		c.W.Status("QUEUED")
 		return
 	}
-	size := int64(64 + wordBytes(c.args) + 24*len(c.args))
+	size := int64(64 + wordBytes(c.Args) + 24*len(c.Args))
 	if limit := c.srv.Settings().MaxQuery; limit > 0 && cl.queueMem.Load()+size > limit {
 		c.wk.reject(c, errQueueTooBig)
 		return
 	}
-	_, args := copyWords(nil, make([][]byte, 0, len(c.args)), c.args)
+	_, args := copyWords(nil, make([][]byte, 0, len(c.Args)), c.Args)
 	cl.queue = append(cl.queue, queued{row: c.row, args: args})
 	flags := c.row.flags
 	if c.runsReader() {
@@ -139,7 +139,7 @@ func (c *call) enqueue() {
 	cl.queueN.Store(int32(len(cl.queue)))
 	cl.queueMem.Add(size)
 	cl.weigh()
-	c.w.Status("QUEUED")
+	c.W.Status("QUEUED")
 }
 
 // wantsMemory reports whether a command is rejected if there is no memory left. Then a client in

@@ -16,28 +16,28 @@ import (
 func cmdExec(c *call) {
 	cl := c.cl
 	if !cl.multi {
-		c.fail("ERR EXEC without MULTI")
+		c.Fail("ERR EXEC without MULTI")
 		return
 	}
 	queue, watched, doomed := cl.queue, cl.watched, cl.doomed
 	cl.dropQueue()
 	cl.dropWatches()
 	if doomed {
-		c.fail(errExecAbort)
+		c.Fail(errExecAbort)
 		return
 	}
-	x := &exec{call: *c, queue: queue, watched: watched, mark: c.w.Len()}
-	x.call.txn, x.call.inExec, x.call.opened = c.wk.txn, true, nil
+	x := &exec{call: *c, queue: queue, watched: watched, mark: c.W.Len()}
+	x.call.Txn, x.call.InExec, x.call.Opened = c.wk.txn, true, nil
 	x.call.exec = x
 	if c.events != nil {
-		x.call.events = &x.events
+		x.call.collectEvents(&x.events)
 	}
 	x.run()
-	c.failed = x.err
+	c.Failed = x.err
 	if x.later != nil {
 		c.pending = true
 		x.outer, x.began = *c, c.wk.now()
-		_, x.outer.args = copyWords(nil, nil, c.args)
+		_, x.outer.Args = copyWords(nil, nil, c.Args)
 	}
 }
 
@@ -70,7 +70,6 @@ type exec struct {
 	events  events
 
 	panicked error // one of its commands has panicked, so the segment has changed nothing
-	left     bool  // a script takes long, so the segment runs again without locks
 
 	// The fields below are for an EXEC that had to wait.
 	later    *resp.Later
@@ -125,7 +124,7 @@ func (q queued) mayUseKeys() bool { return q.row.keyed() }
 func (x *exec) runOne(q *queued) {
 	q.database = x.call.cl.database()
 	c, began := x.next(q, nil), time.Now()
-	mark := c.w.Len()
+	mark := c.W.Len()
 	q.row.run(c)
 	x.wrote = x.wrote || q.row.has(write)
 	if x.onResume == nil { // otherwise the command has to wait
@@ -137,27 +136,27 @@ func (x *exec) runOne(q *queued) {
 func (x *exec) next(q *queued, keys []int) *call {
 	c := &x.call
 	c.row = q.row
-	c.args = q.args
-	c.keys = keys
-	c.failed = false
+	c.Args = q.args
+	c.Keys = keys
+	c.Failed = false
 	c.hits = 0
 	c.misses = 0
 	c.called = nil
-	c.database = q.database
+	c.Database = q.database
 	return c
 }
 
 // segment runs commands as one transaction. The first segment also checks the watched keys.
 func (x *exec) segment(part []queued) {
-	c, t := &x.call, x.call.txn
+	c, t := &x.call, x.call.Txn
 	x.claim(part)
-	x.from = c.w.Len()
+	x.from = c.W.Len()
 	if t.Len() == 0 && (c.srv.coordinator != nil || !slices.ContainsFunc(part, queued.mayUseKeys)) {
 		x.Decide(t)
 	} else if c.srv.coordinator != nil || x.large() || !c.srv.store.Try(t) {
-		c.w.Truncate(x.from) // Decide may have replied before it had to wait
+		c.W.Truncate(x.from) // Decide may have replied before it had to wait
 		x.suspend(x.finish)
-		x.from = c.w.Len()
+		x.from = c.W.Len()
 		c.srv.inFlight.Add(1)
 		if c.srv.coordinator == nil {
 			c.srv.store.Start(t, x)
@@ -174,8 +173,8 @@ func (x *exec) segment(part []queued) {
 
 // claim starts the transaction of a segment and adds its keys.
 func (x *exec) claim(part []queued) {
-	t := x.call.txn
-	t.Reset(x.call.srv.store, x.mode(part), x.call.now, x)
+	t := x.call.Txn
+	t.Reset(x.call.srv.store, x.mode(part), x.call.Now, x)
 	x.part, x.keys, x.checks = part, x.keys[:0], x.checks[:0]
 	if !x.begun {
 		for _, k := range slices.SortedFunc(maps.Keys(x.watched), watchedKey.compare) {
@@ -227,9 +226,9 @@ func (x *exec) mode(part []queued) engine.Mode {
 // Decide implements replica.Step. It runs the commands of a segment that have keys. Like
 // started.Decide, it may run on another goroutine, and again.
 func (x *exec) Decide(t *replica.Txn) {
-	w := x.call.w
+	w := x.call.W
 	w.Truncate(x.from)
-	x.results, x.panicked, x.left = x.results[:0], nil, false
+	x.results, x.panicked = x.results[:0], nil
 	x.call.beginEvents(t)
 	defer x.call.orderEvents(t)
 	if !x.begun {
@@ -254,11 +253,11 @@ func (x *exec) Decide(t *replica.Txn) {
 		default:
 			c.decide(t)
 		}
-		if x.left || x.panicked != nil || t.NeedsLog() {
+		if isLeaving(t) || x.panicked != nil || t.NeedsLog() {
 			return
 		}
 		now := time.Now()
-		x.results = append(x.results, result{w.Len(), now.Sub(last), c.failed, c.hits, c.misses, c.called})
+		x.results = append(x.results, result{w.Len(), now.Sub(last), c.Failed, c.hits, c.misses, c.called})
 		last = now
 	}
 }
@@ -286,8 +285,8 @@ func (x *exec) finish() {
 	x.begun = true
 	at, replies := x.body, []byte(nil)
 	if slices.ContainsFunc(x.part, func(q queued) bool { return !q.row.keyed() }) {
-		replies = bytes.Clone(c.w.Bytes()[x.body:])
-		c.w.Truncate(x.body)
+		replies = bytes.Clone(c.W.Bytes()[x.body:])
+		c.W.Truncate(x.body)
 	}
 	for i, r := range x.results {
 		if !x.part[i].row.keyed() {
@@ -296,12 +295,12 @@ func (x *exec) finish() {
 		}
 		mark := at
 		if replies != nil {
-			mark = c.w.Len()
-			c.w.Raw(replies[at-x.body : r.end-x.body])
+			mark = c.W.Len()
+			c.W.Raw(replies[at-x.body : r.end-x.body])
 		}
 		at = r.end
 		x.next(&x.part[i], nil)
-		c.failed = r.failed
+		c.Failed = r.failed
 		c.hits = r.hits
 		c.misses = r.misses
 		c.called = r.called
@@ -311,15 +310,15 @@ func (x *exec) finish() {
 
 // ended records the end of a segment's transaction. It returns false after an error.
 func (x *exec) ended() bool {
-	x.call.wk.dependsOn(x.call.cl, x.call.txn.Pos(), x.call.txn.Writes())
-	x.call.wk.changed += int64(x.call.txn.Changes())
-	err := cmp.Or(x.call.txn.Err(), x.panicked)
+	x.call.wk.dependsOn(x.call.cl, x.call.Txn.Pos(), x.call.Txn.Writes())
+	x.call.wk.changed += int64(x.call.Txn.Changes())
+	err := cmp.Or(x.call.Txn.Err(), x.panicked)
 	if err != nil {
-		x.call.w.Truncate(x.mark)
-		x.call.w.Error(x.failure(err))
+		x.call.W.Truncate(x.mark)
+		x.call.W.Error(x.failure(err))
 		x.err = true
 	}
-	x.wrote = x.wrote || x.call.txn.Changes() > 0
+	x.wrote = x.wrote || x.call.Txn.Changes() > 0
 	return err == nil
 }
 
@@ -331,7 +330,7 @@ func (x *exec) failure(err error) string {
 	if ended, ok := err.(endedScript); ok {
 		return string(ended)
 	}
-	text := srv.unmet(err, x.call.txn, x.call.s.TLS())
+	text := srv.unmet(err, x.call.Txn, x.call.s.TLS())
 	switch {
 	case !x.wrote:
 		return text
@@ -349,14 +348,14 @@ func (x *exec) suspend(onResume func()) {
 		return
 	}
 	c := &x.call
-	said := bytes.Clone(c.w.Bytes()[x.mark:])
-	c.w.Truncate(x.mark)
+	said := bytes.Clone(c.W.Bytes()[x.mark:])
+	c.W.Truncate(x.mark)
 	x.mark = 0
 	x.later = c.s.Later(true)
 	x.later.ToTheEnd()
 	x.later.Then(x.resume)
-	c.w = x.later.Writer()
-	c.w.Raw(said)
+	c.W = x.later.Writer()
+	c.W.Raw(said)
 	c.wk.txn = new(replica.Txn) // this EXEC keeps its own transaction
 }
 
@@ -370,7 +369,7 @@ func (x *exec) resume() bool {
 	if x.onResume != nil {
 		return false
 	}
-	x.outer.w, x.outer.failed = x.call.w, x.err
+	x.outer.W, x.outer.Failed = x.call.W, x.err
 	wk.executed(&x.outer, time.Since(x.began), 0)
 	return true
 }
@@ -382,14 +381,14 @@ func (x *exec) runInBackground(job job) {
 	var err error
 	x.suspend(func() {
 		if err != nil {
-			c.failInstead(mark, storeError(err))
+			c.FailInstead(mark, storeError(err))
 		}
 		c.wk.executed(c, time.Since(began), mark)
 	})
-	mark = c.w.Len()
+	mark = c.W.Len()
 	c.srv.background.start(func() {
 		defer x.later.Done()
-		err = c.srv.guarded(c.row.full, func() error { return job(c.w, true) })
+		err = c.srv.guarded(c.row.full, func() error { return job(c.W, true) })
 	})
 }
 
@@ -400,8 +399,8 @@ func (x *exec) sleep(d time.Duration) {
 	}
 	c, began := &x.call, time.Now()
 	x.suspend(func() {
-		mark := c.w.Len()
-		c.w.OK()
+		mark := c.W.Len()
+		c.W.OK()
 		c.wk.executed(c, time.Since(began), mark)
 	})
 	time.AfterFunc(d, x.later.Done)

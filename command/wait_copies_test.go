@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/rldb/rldb/command/internal/datatype"
 )
 
 // fakeWrite is a write whose number of copies the test sets.
@@ -74,7 +76,7 @@ func TestWaitForCopies(t *testing.T) {
 	p.play([]exchange{
 		{"WAIT 0 0", ":1\r\n"}, {"WAIT -1 0", ":1\r\n"}, {"WAIT 1 0", ":1\r\n"}, {"WAIT 2 20", ":1\r\n"},
 		{"MULTI", "+OK\r\n"}, {"WAIT 5 0", "+QUEUED\r\n"}, {"EXEC", "*1\r\n:1\r\n"},
-		{"WAIT x 0", "-" + errNotInt + "\r\n"}, {"WAIT 1 -1", "-ERR timeout is negative\r\n"},
+		{"WAIT x 0", "-" + datatype.ErrNotInt + "\r\n"}, {"WAIT 1 -1", "-ERR timeout is negative\r\n"},
 	})
 	for _, timeout := range []int{0, 1_000_000} {
 		write.are(1, false)

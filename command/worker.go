@@ -3,6 +3,7 @@ package command
 import (
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -72,18 +73,18 @@ func (w *worker) Flush(s *resp.Session) *resp.Gate {
 func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	w.begin()
 	c := w.newCall(clientOf(s), args)
-	c.w, c.wall, c.database = s.Writer(), w.now(), c.cl.database()
+	c.W, c.Wall, c.Database = s.Writer(), w.now(), c.cl.database()
 	if a := &w.ahead; a.next >= a.ready && a.next < len(a.hints) {
 		w.prefetch()
 	}
-	hint := w.ahead.take(args, c.database)
+	hint := w.ahead.take(args, c.Database)
 	r, ok := hint.row, true
 	if r == nil {
 		r, ok = w.srv.table.lookup(args)
 	}
 	c.key = hint.key
 	if w.srv.Settings().Events != "" {
-		c.events = &w.events
+		c.collectEvents(&w.events)
 	}
 	if c.cl.last.Load() != r { // a store is more expensive than a load
 		c.cl.last.Store(r)
@@ -120,17 +121,18 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 // newCall resets the worker's call to a command of a client.
 func (w *worker) newCall(cl *client, args [][]byte) *call {
 	c := &w.call
-	keys, pos, opened := c.keys[:0], c.pos[:0], c.opened[:0]
+	keys, pos, opened := c.Keys[:0], c.pos[:0], c.Opened[:0]
 	*c = call{} // then set each field, because a literal would be built elsewhere and copied
-	c.args = args
+	c.Args = args
 	c.s = cl.s
 	c.cl = cl
 	c.wk = w
 	c.srv = w.srv
+	c.Env = &w.srv.env
 	c.view = w.srv.topology.Load()
-	c.keys = keys
+	c.Keys = keys
 	c.pos = pos
-	c.opened = opened
+	c.Opened = opened
 	return c
 }
 
@@ -154,7 +156,7 @@ func (w *worker) run(c *call) resp.Verdict {
 // words.
 func (w *worker) malformed(c *call, r *row, subKnown bool) {
 	switch {
-	case r == nil && (c.is(0, "POST") || c.is(0, "HOST:")):
+	case r == nil && (c.Is(0, "POST") || c.Is(0, "HOST:")):
 		// A browser was tricked into connecting to this port, as in Redis's protection against
 		// cross-protocol scripting.
 		w.srv.log.Warn("closing a connection that speaks HTTP: possibly a cross-protocol attack",
@@ -162,12 +164,12 @@ func (w *worker) malformed(c *call, r *row, subKnown bool) {
 		c.s.Hangup()
 		return
 	case r == nil:
-		w.reject(c, unknownCommand(c.args))
+		w.reject(c, unknownCommand(c.Args))
 	case !subKnown:
-		w.reject(c, "ERR unknown subcommand '"+excerpt(c.args[1], 128)+"'. Try "+upper(r.name)+" HELP.")
+		w.reject(c, "ERR unknown subcommand '"+datatype.Excerpt(c.Args[1], 128)+"'. Try "+upper(r.name)+" HELP.")
 	default:
 		c.row = r
-		w.reject(c, "ERR wrong number of arguments for '"+r.full+"' command")
+		w.reject(c, datatype.WrongArity(r.full))
 	}
 }
 
@@ -179,9 +181,9 @@ func unknownCommand(args [][]byte) string {
 		if len(rest) >= 128 {
 			break
 		}
-		rest = append(rest, "'"+excerpt(a, 128-len(rest))+"' "...)
+		rest = append(rest, "'"+datatype.Excerpt(a, 128-len(rest))+"' "...)
 	}
-	return "ERR unknown command '" + excerpt(args[0], 128) + "', with args beginning with: " + string(rest)
+	return "ERR unknown command '" + datatype.Excerpt(args[0], 128) + "', with args beginning with: " + string(rest)
 }
 
 // refuse returns the reason why a well-formed command must not run now, or "".
@@ -209,9 +211,9 @@ func (w *worker) refuse(c *call) string {
 		}
 	}
 	if cl.wantsMemory(r) && w.srv.outOfMemory(0) {
-		return errOOM
+		return datatype.ErrOOM
 	}
-	if cl.subscriptions() > 0 && c.w.Proto() == 2 && !r.has(subscribed) {
+	if cl.subscriptions() > 0 && c.W.Proto() == 2 && !r.has(subscribed) {
 		return "ERR Can't execute '" + r.full + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET " +
 			"are allowed in this context"
 	}
@@ -227,7 +229,7 @@ func (w *worker) reject(c *call, text string) {
 	if c.row != nil && c.row.full == "exec" && !c.ended {
 		text = c.abortExec(text)
 	}
-	c.w.Error(text)
+	c.W.Error(text)
 	if c.cl.multi {
 		c.cl.doomed = true
 	}
@@ -240,14 +242,14 @@ func (w *worker) execute(c *call) resp.Verdict {
 		return resp.Done
 	}
 	r := c.row
-	mark := c.w.Len()
+	mark := c.W.Len()
 	if r.onValues() {
 		if w.onKeys(c) == resp.Stall {
 			return resp.Stall
 		}
 	} else {
 		w.noteChanges() // the command may read the number of changes
-		c.now = w.srv.store.Now(c.wall)
+		c.Now = w.srv.store.Now(c.Wall)
 		r.run(c)
 	}
 	if took := w.lap(); !c.pending {
@@ -292,9 +294,9 @@ func (w *worker) executed(c *call, took time.Duration, mark int) {
 	x.took = took
 	x.hits = c.hits
 	x.misses = c.misses
-	if c.failed {
-		x.failed, x.code = true, errorCodeAt(c.w, mark)
-		if c.called != nil && c.called.counted(c.w.Bytes()[mark:]) {
+	if c.Failed {
+		x.failed, x.code = true, errorCodeAt(c.W, mark)
+		if c.called != nil && c.called.counted(c.W.Bytes()[mark:]) {
 			x.code = ""
 		}
 	}
@@ -320,25 +322,25 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 	if w.srv.coordinator != nil && w.share(c) {
 		return resp.Done
 	}
-	c.now, c.txn = w.srv.store.Now(c.wall), w.txn
+	c.Now, c.Txn = w.srv.store.Now(c.Wall), w.txn
 	if w.srv.coordinator != nil {
 		w.gather(c)
 	}
 	c.claim()
-	if c.txn.Len() == 0 {
+	if c.Txn.Len() == 0 {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
 	}
 	if f := &c.cl.inflight; len(f.keys) > 0 {
-		if hash, yes := f.blockingKey(c.txn, w.srv.overlapOf(c.row), w.srv.overwrites(c.row, c.args)); yes {
+		if hash, yes := f.blockingKey(c.Txn, w.srv.overlapOf(c.row), w.srv.overwrites(c.row, c.Args)); yes {
 			return f.wait(hash)
 		}
 	}
-	c.from = c.w.Len()
-	if w.srv.coordinator == nil && !c.large() && w.srv.store.Try(c.txn) {
+	c.from = c.W.Len()
+	if w.srv.coordinator == nil && !c.large() && w.srv.store.Try(c.Txn) {
 		w.tried(c, c.from)
 	} else {
-		c.w.Truncate(c.from) // the handler may have replied before it had to wait
+		c.W.Truncate(c.from) // the handler may have replied before it had to wait
 		w.start(c)
 	}
 	return resp.Done
@@ -346,32 +348,32 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 
 // tried finishes a command whose transaction Store.Try has run. Its reply starts at mark.
 func (w *worker) tried(c *call, mark int) {
-	c.sendEvents(c.txn)
+	c.sendEvents(c.Txn)
 	w.ended(c, mark)
 	if w.blocks(c) {
 		w.block(c, c.s.Later(true))
 	}
-	w.srv.wake(c.txn, nil)
+	w.srv.wake(c.Txn, nil)
 }
 
 // claim starts the transaction of a command and adds its keys.
 func (c *call) claim() {
-	c.txn.Reset(c.srv.store, c.mode(), c.now, c)
+	c.Txn.Reset(c.srv.store, c.mode(), c.Now, c)
 	if c.row.has(partly) {
-		c.txn.UseParts()
+		c.Txn.UseParts()
 	}
 	switch {
 	case c.key.Name != nil:
-		c.keys = append(c.keys, c.txn.Key(c.key))
+		c.Keys = append(c.Keys, c.Txn.Key(c.key))
 	case c.bundle != nil:
 		c.bundle.claim(c)
 	default:
-		c.pos, c.keys = c.row.addKeys(c.txn, c.database, c.args, c.pos, c.keys)
-		c.anchor(c.row.flags, c.database)
+		c.pos, c.Keys = c.row.addKeys(c.Txn, c.Database, c.Args, c.pos, c.Keys)
+		c.anchor(c.row.flags, c.Database)
 	}
 	c.own(c.touches(c.row))
 	if c.tracks {
-		c.track(c.row, c.keys)
+		c.track(c.row, c.Keys)
 	}
 }
 
@@ -380,23 +382,23 @@ func (c *call) mode() engine.Mode {
 	if c.srv.coordinator != nil && c.row.has(readonly) {
 		return replica.Read // only this node's own engine can use that a command needs no values
 	}
-	return c.row.mode(c.args)
+	return c.row.mode(c.Args)
 }
 
 // anchor gives a script without declared keys one of its database, so that a cluster knows the slot.
 func (c *call) anchor(has flag, database uint8) {
-	if has&noMandatoryKeys != 0 && database != 0 && c.srv.coordinator != nil && c.txn.Len() == 0 {
-		c.txn.Key(replica.KeyIn(database, nil))
+	if has&noMandatoryKeys != 0 && database != 0 && c.srv.coordinator != nil && c.Txn.Len() == 0 {
+		c.Txn.Key(replica.KeyIn(database, nil))
 	}
 }
 
 // own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
 func (c *call) own(touch bool) {
-	c.txn.Origin = c.s.ID()
-	if c.row.has(joins) && !c.inExec {
-		c.txn.TouchOnly(touch)
+	c.Txn.Origin = c.s.ID()
+	if c.row.has(joins) && !c.InExec {
+		c.Txn.TouchOnly(touch)
 	} else {
-		c.txn.NoteUse(touch)
+		c.Txn.NoteUse(touch)
 	}
 }
 
@@ -408,16 +410,16 @@ func (c *call) touches(r *row) bool {
 // ended finishes a command in the session's turn, after its transaction has ended. Its reply starts
 // at mark.
 func (w *worker) ended(c *call, mark int) {
-	w.dependsOn(c.cl, c.txn.Pos(), c.txn.Writes())
-	w.changed += int64(c.txn.Changes())
-	if err := c.txn.Err(); err != nil {
-		c.failInstead(mark, c.srv.unmet(err, c.txn, c.s.TLS()))
+	w.dependsOn(c.cl, c.Txn.Pos(), c.Txn.Writes())
+	w.changed += int64(c.Txn.Changes())
+	if err := c.Txn.Err(); err != nil {
+		c.FailInstead(mark, c.srv.unmet(err, c.Txn, c.s.TLS()))
 		if c.called != nil {
 			c.called.messages = nil
 		}
 		return
 	}
-	if c.row.after != nil && !c.failed {
+	if c.row.after != nil && !c.Failed {
 		c.row.after(c)
 	}
 }
@@ -436,7 +438,7 @@ func (r *row) mode(args [][]byte) engine.Mode {
 // Decide implements replica.Step. If it runs again, the results of the previous run are dropped.
 func (c *call) Decide(t *replica.Txn) {
 	c.unwait()
-	c.w.Truncate(c.from)
+	c.W.Truncate(c.from)
 	c.hits, c.misses, c.versions = 0, 0, c.versions[:0]
 	c.beginEvents(t)
 	c.decide(t)
@@ -446,32 +448,32 @@ func (c *call) Decide(t *replica.Txn) {
 // decide runs the handler of a command on keys, which may be one of several in a transaction.
 func (c *call) decide(t *replica.Txn) {
 	c.followTime(t)
-	for _, k := range c.keys {
-		if t.Corrupt(k) && !c.row.isMetaOnly(c.args) {
-			c.fail("ERR the value of a key is damaged: it does not match its checksum")
+	for _, k := range c.Keys {
+		if t.Corrupt(k) && !c.row.isMetaOnly(c.Args) {
+			c.Fail("ERR the value of a key is damaged: it does not match its checksum")
 			return
 		}
 	}
 	if c.events != nil {
-		c.events.own = len(c.events.list)
+		c.events.Own = len(c.events.List)
 	}
 	c.runHandler()
 	switch {
-	case c.failed && c.events != nil:
-		c.events.list = c.events.list[:c.events.own]
-	case c.row.has(readonly) && !c.failed && c.called == nil:
+	case c.Failed && c.events != nil:
+		c.events.List = c.events.List[:c.events.Own]
+	case c.row.has(readonly) && !c.Failed && c.called == nil:
 		c.countLookups(t)
 	}
 }
 
 // countLookups counts how many of the command's keys exist.
 func (c *call) countLookups(t *replica.Txn) {
-	for i, k := range c.keys {
+	for i, k := range c.Keys {
 		if t.Exists(k) {
 			c.hits++
 		} else {
 			c.misses++
-			c.notify('m', "keymiss", i)
+			c.Notify('m', "keymiss", i)
 		}
 	}
 }
