@@ -5,7 +5,10 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /image/rldb . && mkdir -p /image/data
+# The context has no .git. For a commit in rldb --version, pass --build-arg COMMIT=$(git rev-parse HEAD).
+ARG COMMIT
+RUN CGO_ENABLED=0 go build -trimpath -o /image/rldb \
+    -ldflags "-X github.com/rldb/rldb/internal/version.linkedCommit=$COMMIT" . && mkdir -p /image/data
 
 FROM scratch
 # 65532 is the number that distroless images call nonroot. A new volume at /data

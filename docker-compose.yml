@@ -26,6 +26,7 @@ services:
     build: # here only: all nodes have the same image
       context: ${RLDB_CONTEXT:-.}
       dockerfile: ${RLDB_DOCKERFILE:-Dockerfile}
+      args: {COMMIT: "${RLDB_COMMIT:-}"} # for rldb --version
     command: ["--advertise", "${RLDB_HOST:-127.0.0.1}:${RLDB_PORT_1:-7001}", "--peer-advertise", "node1"]
     ports: ["${RLDB_HOST:-127.0.0.1}:${RLDB_PORT_1:-7001}:6379"]
     volumes: ["node1:/data"]

@@ -24,12 +24,12 @@ var layers = map[string]struct{ may, why string }{
 		internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
 		transfer uring`,
 		"node wires the parts, and must not know the command"},
-	"node/nodetest":    {"node", "the helper for tests uses only what other programs can use"},
+	"node/nodetest":    {"internal/probe node", "the helper for tests knows nodes only from outside"},
 	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
 	"internal/probe":   {"", "it asks a node as a client does"},
 	"internal/version": {"", "the version comes from the build alone"},
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
-		replication/peer replication/repair replication/replica ring system`,
+		replication/peer replication/repair replication/replica replication/task ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},
 	"system":     {"", "what the operating system gives does not depend on what it is for"},
 	"conf":       {"glob textfile", "the configuration knows nothing of what it configures: node hands its values on"},
@@ -96,7 +96,7 @@ var layers = map[string]struct{ may, why string }{
 var only = map[string]string{
 	"github.com/tidwall/redcon": "resp",
 	// bench disturbs clusters, and how long users are without writes depends on the client.
-	"github.com/redis/go-redis/v9":     "node node/nodetest internal/cli cluster transfer integration bench",
+	"github.com/redis/go-redis/v9":     "node internal/cli cluster transfer integration bench",
 	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",

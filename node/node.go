@@ -92,3 +92,6 @@ func (n *Node) Addr() string {
 // Addrs returns all addresses at which the node listens for clients: those without TLS, those with TLS, and then the
 // unix socket.
 func (n *Node) Addrs() []net.Addr { return slices.Clone(n.addrs) }
+
+// Config returns the node's settings, including the changes by CONFIG SET. The caller must not change them.
+func (n *Node) Config() *conf.Config { return n.live.Config() }
