@@ -32,7 +32,7 @@ var layers = map[string]struct{ may, why string }{
 		replication/peer replication/repair replication/replica replication/task ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},
 	"system":     {"", "what the operating system gives does not depend on what it is for"},
-	"conf":       {"glob textfile", "the configuration knows nothing of what it configures: node hands its values on"},
+	"conf":       {"glob system textfile", "the configuration knows nothing of what it configures; only the deprecated Disk uses system"},
 	"glob":       {"", "pure"},
 	"textfile":   {"", "pure"},
 	"certs":      {"textfile", "certificates must not know who connects, nor the rest of the configuration"},

@@ -15,10 +15,10 @@ const exactStage = "3 owners"
 const newCounter = "INCR new:{tag}:__rand_int__:__rand_int__"
 
 // exact compares the commands that go through the log of a slot with those of Redis Cluster, on three nodes. The
-// clusters take turns in each row, because the speed of a shared machine changes from minute to minute.
+// clusters alternate in each row, because the speed of a shared machine changes from minute to minute.
 func exact(b *bench) []stage {
 	st := b.beside(exactStage, b.opt.clusterKeys)
-	// With Redis Cluster's timeout, the nodes do not take the time between their turns for a failure.
+	// With Redis Cluster's timeout, the nodes do not take the time between their runs for a failure.
 	st.subjects = append(b.rldbClusters(3, "--cluster-node-timeout", "15000"), b.redisClusters(3)...)
 	st.frozen, st.prepare = true, loadExact
 	for _, depth := range []int{1, 16} {

@@ -17,7 +17,7 @@ type stage struct {
 	// same time, for all rounds, and are measured in turn.
 	alone    bool
 	apart    bool        // like alone, but each subject is started once, and has all its rounds then
-	frozen   bool        // the subjects that wait for their turns are stopped, so that they take no processor time
+	frozen   bool        // the subjects that are not being measured are stopped, so that they take no processor time
 	once     bool        // a measurement changes the data, so a disturbed one is not repeated
 	extra    int         // further rounds for each that is asked for, because they are short and vary much
 	summary  bool        // notes compare the processor time of all rows
@@ -76,19 +76,19 @@ func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 	rounds += rounds * st.extra
 	if st.apart {
 		for _, s := range st.subjects {
-			if err := st.turns(ctx, b, r, []subject{s}, 1, rounds); err != nil {
+			if err := st.alternate(ctx, b, r, []subject{s}, 1, rounds); err != nil {
 				return r.rows, err
 			}
 		}
 		return r.rows, nil
 	}
 	if !st.alone && rounds > 0 {
-		err := st.turns(ctx, b, r, st.subjects, 1, rounds)
+		err := st.alternate(ctx, b, r, st.subjects, 1, rounds)
 		return r.rows, err
 	}
 	for round := 1; round <= rounds; round++ {
 		for _, s := range st.subjects {
-			if err := st.turns(ctx, b, r, []subject{s}, round, round); err != nil {
+			if err := st.alternate(ctx, b, r, []subject{s}, round, round); err != nil {
 				return r.rows, err
 			}
 		}
@@ -96,8 +96,8 @@ func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 	return r.rows, nil
 }
 
-// turns starts subjects and measures them in turn, A B A B, in some rounds.
-func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subject, first, last int) error {
+// alternate starts subjects and measures them alternately, A B A B, in some rounds.
+func (st stage) alternate(ctx context.Context, b *bench, r *results, subjects []subject, first, last int) error {
 	return b.with(ctx, subjects, func(running []*cluster) error {
 		var all []*trial
 		for _, c := range running {
@@ -116,7 +116,7 @@ func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subj
 			for _, measure := range st.measures {
 				for _, t := range all {
 					t.round = round
-					if err := t.takeTurn(ctx, measure, running); err != nil {
+					if err := t.measureOnce(ctx, measure, running); err != nil {
 						return fmt.Errorf("%s, round %d, %s: %w", st.name, round, t.c.name, err)
 					}
 				}
@@ -126,8 +126,8 @@ func (st stage) turns(ctx context.Context, b *bench, r *results, subjects []subj
 	})
 }
 
-// takeTurn measures the trial's subject, which is one of those that run.
-func (t *trial) takeTurn(ctx context.Context, measure measurement, running []*cluster) error {
+// measureOnce measures the trial's subject, which is one of those that run.
+func (t *trial) measureOnce(ctx context.Context, measure measurement, running []*cluster) error {
 	if !t.frozen {
 		return measure(ctx, t)
 	}

@@ -18,7 +18,7 @@ func TestClusterPipelines(t *testing.T) {
 		ref := mustDial(t, startRedis(t, nodeOptions{}).addr)
 		random := rand.New(rand.NewPCG(1, 2))
 		for round := range 24 {
-			x := c.nodes[round%len(c.nodes)].connectTo(0) // a new client has not given up on bundles
+			x := c.nodes[round%len(c.nodes)].connectTo(0) // a new client has not given up on slot batches
 			commands, pipeline := mixedPipeline(random)
 			got, err := x.pipeline(pipeline, len(commands))
 			must(t, err)

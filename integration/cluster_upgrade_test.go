@@ -25,7 +25,7 @@ func releasedBinary(t *testing.T, released string) string {
 	return filepath.Join(dir, "rldb")
 }
 
-// TestRollingUpgrade replaces the nodes of the first release one by one, goes back, and upgrades again. Counters work all
+// TestRollingUpgrade replaces the nodes of version 0.1.0 one by one, goes back, and upgrades again. Counters work all
 // the time, and collections once all members are new.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
@@ -71,11 +71,11 @@ func TestRollingUpgrade(t *testing.T) {
 	last.stop()
 	out, err := exec.Command(old, "--port", strconv.Itoa(last.port), "--cluster", "--dir", last.dir).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "format") {
-		t.Errorf("the first release opens a directory with logs: %v: %s", err, out)
+		t.Errorf("version 0.1.0 opens a directory with logs: %v: %s", err, out)
 	}
 }
 
-// TestRollingUpgradeWithLogs replaces the nodes of the last release under load, and lets one of them go back. Each has
+// TestRollingUpgradeWithLogs replaces the nodes of version 0.2.0 under load, and lets one of them go back. Each has
 // missed writes when it returns, so old and new nodes make copies for each other.
 func TestRollingUpgradeWithLogs(t *testing.T) {
 	old, current := releasedBinary(t, "86c9542"), nodeBinary(t, true)

@@ -123,7 +123,7 @@ func longer() map[string]string {
 // notSent are the commands that the differential test does not send, and why, or where they are tested.
 func notSent() map[string]string {
 	const (
-		ends    = "it ends the server; TestShutdown of package main"
+		ends    = "it ends the server; TestShutdown of package command"
 		cluster = "redis-server refuses it without cluster mode; rldb answers as a cluster of one node"
 		sync    = "rldb refuses Redis replication"
 	)

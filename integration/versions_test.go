@@ -23,7 +23,7 @@ func TestReplicationVersions(t *testing.T) {
 				run  func(t *testing.T, c *testCluster)
 			}{
 				{"put and get through every node", testPutAndGet},
-				{"an update through every node leaves one value", testUpdateInTurn},
+				{"an update through every node leaves one value", testUpdateAtEachNode},
 				{"20 concurrent puts with the same context", testConcurrentPuts},
 				{"a stale context is refused", testStaleContext},
 				{"a put without a context makes a sibling", testPutWithoutContext},
@@ -61,8 +61,8 @@ func testPutAndGet(t *testing.T, c *testCluster) {
 	}
 }
 
-// testUpdateInTurn overwrites a key through one node after another. One value is left.
-func testUpdateInTurn(t *testing.T, c *testCluster) {
+// testUpdateAtEachNode overwrites a key through one node after another. One value is left.
+func testUpdateAtEachNode(t *testing.T, c *testCluster) {
 	for _, put := range []string{"SET", "RLDB.PUT"} {
 		key := "turn:" + put
 		last := ""
