@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -63,6 +64,16 @@ func StartCluster(t testing.TB, size int, o node.Options) []*node.Node {
 			member.Dir = filepath.Join(o.Dir, strconv.Itoa(i))
 		}
 		nodes = append(nodes, Start(t, member))
+	}
+	t.Cleanup(func() { // all at once, so that none tries to reach those that have stopped
+		var all sync.WaitGroup
+		for _, n := range nodes {
+			all.Go(func() { n.Close() }) // Start reports the error
+		}
+		all.Wait()
+	})
+	if c := nodes[0].Config(); size < max(c.R, c.W) {
+		t.Fatalf("nodetest: a cluster of size %d is too small for r=%d and w=%d: lower --n, --r and --w", size, c.R, c.W)
 	}
 	deadline, tick := time.After(formTime), time.Tick(pollTime)
 	for err := formed(nodes); err != nil; err = formed(nodes) {
