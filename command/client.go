@@ -32,7 +32,7 @@ type client struct {
 	topicMem  int64
 	nextTopic uint64
 	inflight  inflight
-	share     *share               // its command in a mixed bundle, or memory for one; may be nil
+	entry     *batchEntry          // its command in a cross-client batch, or memory for one; may be nil
 	quorum    coordinator.Quorum   // zero means the cluster's quorums
 	written   *coordinator.Written // tracks the copies of the client's last write; nil if there was none
 	nudging   nudging

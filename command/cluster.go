@@ -45,7 +45,7 @@ func clusterViewRows() []row {
 	return []row{
 		{name: "myid", arity: 2, flags: stale | anywhere, run: cmdClusterMyID,
 			since: "3.0.0", complexity: "O(1)", summary: "Returns the ID of this node."},
-		tells("myshardid", 2, ours, inCluster(cmdClusterMyID), "7.2.0",
+		tells("myshardid", 2, extension, inCluster(cmdClusterMyID), "7.2.0",
 			"Returns the ID of this node, because each node is a shard.", ""),
 		tells("info", 2, 0, inCluster(cmdClusterInfo), "3.0.0", "Shows the state of the cluster.", ""),
 		tells("nodes", 2, 0, inCluster(cmdClusterNodes), "3.0.0",
@@ -53,7 +53,7 @@ func clusterViewRows() []row {
 		tells("slots", 2, 0, inCluster(cmdClusterSlots), "3.0.0", "Shows which members have which slots.", ""),
 		tells("shards", 2, 0, inCluster(cmdClusterShards), "7.0.0", "Shows which member serves which slots.", ""),
 		tells("links", 2, 0, inCluster(cmdClusterLinks), "7.0.0", "Lists the connections to other members.", ""),
-		tells("rebalance", 3, ours, inCluster(cmdClusterRebalance), "7.0.0",
+		tells("rebalance", 3, extension, inCluster(cmdClusterRebalance), "7.0.0",
 			"Shows the progress of a change of the ring.", "STATUS"),
 		tells("replicas", 3, admin, inCluster(cmdClusterReplicas), "5.0.0", noReplicas, "node-id"),
 		tells("slaves", 3, admin, inCluster(cmdClusterReplicas), "3.0.0", noReplicas, "node-id"),
@@ -71,18 +71,18 @@ func clusterChangeRows() []row {
 			complexity: "O(N) with N members.", summary: summary, syntax: syntax}
 	}
 	return []row{
-		change("join", -3, ours, cmdClusterJoin, "7.0.0",
+		change("join", -3, extension, cmdClusterJoin, "7.0.0",
 			"Makes this node join the cluster of another node.", "host-port [FORCE]"),
 		change("meet", -4, 0, upTo(5, cmdClusterMeet), "3.0.0",
 			"Makes this node join the cluster of another node, like JOIN.",
 			"ip port:integer [cluster-bus-port:integer]"),
-		change("leave", -2, ours, cmdClusterLeave, "7.0.0", "Makes this node leave the cluster.", "[FORCE]"),
+		change("leave", -2, extension, cmdClusterLeave, "7.0.0", "Makes this node leave the cluster.", "[FORCE]"),
 		change("forget", 3, 0, cmdClusterForget, "3.0.0", "Removes a dead member.", "node-id"),
-		change("recover", -2, ours, cmdClusterRecover, "7.0.0",
+		change("recover", -2, extension, cmdClusterRecover, "7.0.0",
 			"Shows what may be lost if the cluster goes on without a majority of its members. With FORCE it does so.", "[FORCE]"),
-		change("greet", -2, ours, cmdClusterGreet, "7.0.0",
+		change("greet", -2, extension, cmdClusterGreet, "7.0.0",
 			"Returns information about this node to a node that wants to join. Only nodes use it.", "[word...]"),
-		change("repair", -2, ours, cmdClusterRepair, "7.0.0",
+		change("repair", -2, extension, cmdClusterRepair, "7.0.0",
 			"Compares the slots of this node, or the given ones, with the copies on other owners, "+
 				"and replies when they are equal.", "[slot:integer...]"),
 		{name: "saveconfig", arity: 2, flags: flags, run: inCluster(cmdOK), since: "3.0.0", complexity: "O(1)",

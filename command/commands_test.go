@@ -60,12 +60,12 @@ func TestTableAgreesWithRedis(t *testing.T) {
 	table.eachRow(func(r *row) {
 		want, known := redis[r.full]
 		if !known {
-			if !r.has(ours) {
+			if !r.has(extension) {
 				t.Errorf("%s: Redis 7.0 does not have this command, but the row is not marked ours", r.full)
 			}
 			return
 		}
-		if r.has(ours) || intendedDifferences[r.full] != "" {
+		if r.has(extension) || intendedDifferences[r.full] != "" {
 			return
 		}
 		var access []string

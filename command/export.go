@@ -11,11 +11,11 @@ import (
 // exportRows returns the commands with which a back-up is made.
 func exportRows() []row {
 	return []row{
-		{name: "rldb.keys", arity: 4, flags: ours | admin | noscript | noMulti, run: cmdRldbKeys, since: "7.0.0",
+		{name: "rldb.keys", arity: 4, flags: extension | admin | noscript | noMulti, run: cmdRldbKeys, since: "7.0.0",
 			complexity: "O(N) with N keys in the reply.", cats: "keyspace",
 			syntax:  "database:integer cursor:integer count:integer",
 			summary: "Lists the keys of which this node has a copy, from a cursor on: the next cursor, and each key with its own."},
-		{name: "rldb.dump", arity: -2, flags: ours | readonly | noTouch, access: "RO access", run: cmdRldbDump, since: "7.0.0",
+		{name: "rldb.dump", arity: -2, flags: extension | readonly | noTouch, access: "RO access", run: cmdRldbDump, since: "7.0.0",
 			complexity: "O(N) with a value of N bytes.", cats: "keyspace", syntax: "key [version:integer]",
 			summary: "Returns the version of a key, its expiry in Unix milliseconds and what DUMP returns, or only the version " +
 				"if that is the given one."},

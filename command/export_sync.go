@@ -63,7 +63,7 @@ type transfer struct {
 	syncWishes
 	out      *resp.Feed
 	slots    [replica.Databases]*replica.SlotSet
-	requests [replica.Databases]*letter // the beginning of those for keys; nil: the database is left out
+	requests [replica.Databases]*message // the beginning of those for keys; nil: the database is left out
 }
 
 func cmdSync(c *call) {
@@ -85,7 +85,7 @@ func cmdSync(c *call) {
 			t.slots[d] = c.view.mine
 		}
 		if c.view == nil || d == 0 || c.view.advertised(replica.KeyIn(d, nil).Slot) {
-			t.requests[d] = c.request(new(letter), forOne, d)
+			t.requests[d] = c.request(new(message), forOne, d)
 			t.requests[d].numbers[1] = 2 // the protocol of the replies
 		}
 	}
@@ -174,12 +174,12 @@ func (t *transfer) writeKeys(w *rdb.Writer, database uint8, names []string) erro
 	var all sync.WaitGroup
 	all.Add(len(names))
 	for i, name := range names {
-		l := &letter{numbers: slices.Clone(t.requests[database].numbers), words: slices.Clone(t.requests[database].words)}
-		t.srv.putCommand(l, t.srv.table.all["rldb.dump"], [][]byte{[]byte("RLDB.DUMP"), []byte(name)})
-		t.srv.runAside(l.sealed(), func(result [][]byte, _ engine.Position, err error) {
-			l := openLetter(result)
-			l.places()
-			replies[i], errs[i] = bytes.Clone(l.word()), err
+		msg := &message{numbers: slices.Clone(t.requests[database].numbers), words: slices.Clone(t.requests[database].words)}
+		t.srv.putCommand(msg, t.srv.table.all["rldb.dump"], [][]byte{[]byte("RLDB.DUMP"), []byte(name)})
+		t.srv.runInternal(msg.encode(), func(result [][]byte, _ engine.Position, err error) {
+			msg := decodeMessage(result)
+			msg.places()
+			replies[i], errs[i] = bytes.Clone(msg.word()), err
 			all.Done()
 		})
 	}

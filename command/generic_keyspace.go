@@ -127,9 +127,9 @@ func (c *call) flushCopies() {
 	var others [replica.Databases][][]byte // the requests for databases that other nodes may lead
 	for d := uint8(1); all && d < replica.Databases; d++ {
 		if view == nil || forwards || view.advertised(replica.KeyIn(d, nil).Slot) {
-			l := c.request(new(letter), forDatabase, d)
-			srv.putCommand(l, srv.table.all["flushdb"], [][]byte{[]byte("FLUSHDB")})
-			others[d] = l.sealed()
+			msg := c.request(new(message), forDatabase, d)
+			srv.putCommand(msg, srv.table.all["flushdb"], [][]byte{[]byte("FLUSHDB")})
+			others[d] = msg.encode()
 		}
 	}
 	c.runJob(false, func(w *resp.Writer, _ bool) (err error) {

@@ -10,7 +10,7 @@ import (
 // waitAOFRow returns the row of WAITAOF. This node syncs its files at once, so the client does not wait for the next
 // regular sync. Nodes do not tell each other what they have synced, so no other node is counted.
 func waitAOFRow() row {
-	return row{name: "waitaof", arity: 4, flags: ours, run: cmdWaitAOF, cats: "connection", since: "7.2.0",
+	return row{name: "waitaof", arity: 4, flags: extension, run: cmdWaitAOF, cats: "connection", since: "7.2.0",
 		complexity: "O(N) with N bytes that are not durable yet.",
 		syntax:     "numlocal:integer numreplicas:integer timeout:integer",
 		summary: "Makes all data durable on this node, and returns on how many disks it is: here, and on other nodes. " +

@@ -141,11 +141,11 @@ func (c *call) noPermission() string {
 }
 
 // recheck replaces the queued commands that the client must no longer send by ones that reply an error.
-func (c *call) recheck(part []queued) {
+func (c *call) recheck(segment []queued) {
 	const start = "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 		"This command is no longer allowed for the following reason: no permission to "
-	for i := range part {
-		q := &part[i]
+	for i := range segment {
+		q := &segment[i]
 		reason := c.denied(q.row, q.args, "multi")
 		if reason == acl.Allowed {
 			continue
@@ -192,9 +192,9 @@ func (c *call) readsAll() bool {
 // stopAtDenied makes the first of the next commands of a pipeline that the client must not send run by itself,
 // so that it is checked.
 func (a *ahead) stopAtDenied(u *acl.User) {
-	for i := a.next; i < len(a.hints) && a.hints[i].joins; i++ {
+	for i := a.next; i < len(a.hints) && a.hints[i].batchable; i++ {
 		if denialOf(u, a.hints[i].row, a.cmds[i]).reason != acl.Allowed {
-			a.hints[i].joins = false
+			a.hints[i].batchable = false
 			return
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // rldbRows returns the commands that show concurrent values. Writes that did not know of each other
 // can leave several values in a key. Other commands resolve these by themselves.
 func rldbRows() []row {
-	const flags = wholeRecord | ours
+	const flags = wholeRecord | extension
 	return []row{
 		{name: "rldb.get", arity: 2, flags: flags | readonly | fast, access: "RO access", run: cmdRldbGet,
 			since: "7.0.0", complexity: "O(N) with N values.", syntax: "key",
@@ -29,7 +29,7 @@ func rldbRows() []row {
 		{name: "rldb.del", arity: 4, flags: flags | write, access: "RW delete", run: cmdRldbDel,
 			since: "7.0.0", complexity: "O(1)", syntax: "key CONTEXT=context",
 			summary: "Deletes the values of a key that the context covers, and returns their number."},
-		{name: "rldb.quorum", arity: -1, flags: noMulti | ours | loading | stale | fast | anywhere, run: cmdRldbQuorum,
+		{name: "rldb.quorum", arity: -1, flags: noMulti | extension | loading | stale | fast | anywhere, run: cmdRldbQuorum,
 			group: "connection", since: "7.0.0", complexity: "O(1)", cats: "connection",
 			syntax:  "[r:integer w:integer]",
 			summary: "Returns the quorums of reads and writes, or sets them for this connection."},

@@ -17,10 +17,10 @@ const (
 	movable      = datatype.Movable
 	metaOnly     = datatype.MetaOnly
 	mayReplicate = datatype.MayReplicate
-	ours         = datatype.Extension
+	extension    = datatype.Extension
 	typed        = datatype.Typed
-	joins        = datatype.Batchable
-	partly       = datatype.Partial
+	batchable    = datatype.Batchable
+	partial      = datatype.Partial
 	noTouch      = datatype.NoTouch
 )
 

@@ -8,7 +8,7 @@ import (
 )
 
 // scriptingRows returns the commands that run scripts, and those that manage them. Package lua is the
-// interpreter. scripting_run.go connects it with the other commands.
+// interpreter. run_script.go connects it with the other commands.
 func scriptingRows() []row {
 	const run = noscript | stale | noMandatoryKeys | movable
 	eval := func(name string, flags flag, access string, f handler, since, source string) row {

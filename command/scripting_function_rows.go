@@ -61,8 +61,8 @@ func cmdFcall(c *call) {
 
 // library returns the library with a function, or nil. That of the client's own node takes precedence.
 func (c *call) library(function []byte) *library {
-	for i := 0; c.served != nil && i < len(c.served.libraries); i++ {
-		l := c.served.libraries[i]
+	for i := 0; c.forwarded != nil && i < len(c.forwarded.libraries); i++ {
+		l := c.forwarded.libraries[i]
 		if slices.ContainsFunc(l.functions, func(f lua.Function) bool { return strings.EqualFold(f.Name, string(function)) }) {
 			return l
 		}

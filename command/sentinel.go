@@ -15,12 +15,12 @@ import (
 func sentinelRows() []row {
 	const name = "master-name"
 	ask := func(word string, arity int, run func(*call, *group), since, summary, syntax string) row {
-		return row{name: word, arity: arity, flags: admin | noscript | loading | stale | ours, run: asSentinel(run),
+		return row{name: word, arity: arity, flags: admin | noscript | loading | stale | extension, run: asSentinel(run),
 			since: since, complexity: "O(N) with N members.", summary: summary, syntax: syntax}
 	}
 	const noReplicas = "Returns an empty list, because every member is a primary."
 	help := helpRow("6.2.0", "")
-	help.flags |= ours
+	help.flags |= extension
 	subs := []row{
 		ask("get-master-addr-by-name", 3, cmdSentinelAddress, "2.8.4",
 			"Returns the host and the port of the node that clients should use.", name),
@@ -35,7 +35,7 @@ func sentinelRows() []row {
 		ask("myid", 2, func(c *call, _ *group) { cmdClusterMyID(c) }, "6.2.0", "Returns the ID of this node.", ""),
 		help,
 	}
-	return []row{{name: "sentinel", arity: -2, flags: ours, sub: subs, since: "2.8.4",
+	return []row{{name: "sentinel", arity: -2, flags: extension, sub: subs, since: "2.8.4",
 		complexity: "Depends on the subcommand.", summary: "Tells clients of Redis Sentinel which node to use."}}
 }
 
@@ -106,7 +106,7 @@ func (t *Topology) master() (m Member, usable bool) {
 	return *primary, primary.Health != Down && (t.Short == nil || !t.Short[slot])
 }
 
-// standalone describes a node that stands alone. Its address is the one that the client has reached, unless advertise
+// standalone describes a standalone node. Its address is the one that the client has reached, unless advertise
 // names another.
 func (c *call) standalone() Member {
 	m := Member{ID: c.srv.runID, Host: "127.0.0.1", Port: c.srv.opt.Port()}

@@ -59,7 +59,7 @@ func TestSentinelInCluster(t *testing.T) {
 	}
 }
 
-// TestSentinelAdvertises checks the address that a node which stands alone gives.
+// TestSentinelAdvertises checks the address that a standalone node gives.
 func TestSentinelAdvertises(t *testing.T) {
 	for advertise, want := range map[string]string{"": "127.0.0.1 PORT", "db": "db PORT", "[::1]:5": "::1 5"} {
 		n := startAdminNode(t)

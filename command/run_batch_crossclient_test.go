@@ -13,7 +13,7 @@ type panickyCopies struct{ Copies }
 
 func (panickyCopies) Start(*coordinator.Call) { panic("a bug") }
 
-// TestPanicAtEndOfRound checks that a panic in the start of a mixed bundle closes only the clients of that bundle, and
+// TestPanicAtEndOfRound checks that a panic in the start of a cross-client batch closes only the clients of that batch, and
 // that the node can still stop.
 func TestPanicAtEndOfRound(t *testing.T) {
 	n, _, _ := startCopies(t, func(s *Server) { s.coordinator = panickyCopies{s.coordinator} })
@@ -26,8 +26,8 @@ func TestPanicAtEndOfRound(t *testing.T) {
 		cl.s.InTurn(func() { // as a round with only this client does
 			c := newWorker(n.srv).newCall(cl, [][]byte{[]byte("GET"), []byte("k")})
 			c.row, c.W, c.key = n.srv.table.all["get"], cl.s.Writer(), replica.KeyOf(c.Args[1])
-			m := mixer{waiting: []*share{c.newShare(plainRead)}}
-			m.End()
+			col := collector{waiting: []*batchEntry{c.newEntry(plainRead)}}
+			col.End()
 		})
 	}
 	if rest := victim.rest(); rest != "" {

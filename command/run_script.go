@@ -53,7 +53,7 @@ type interpreter struct {
 
 	allowOOM bool  // it may write when maxmemory is exceeded
 	database uint8 // the one that the script uses
-	messages []message
+	messages []publication
 }
 
 func newInterpreter() *interpreter {

@@ -148,11 +148,11 @@ func (x *interpreter) callWithoutKeys() error {
 		c.Fail(errSentinelChannel)
 		return nil
 	case c.row.full == "publish":
-		x.messages = append(x.messages, message{channelTopic, c.Args[1], c.Args[2]})
+		x.messages = append(x.messages, publication{channelTopic, c.Args[1], c.Args[2]})
 		c.W.Int(int64(c.srv.hub.receivers(c.Args[1])))
 		return nil
 	case c.row.full == "spublish":
-		x.messages = append(x.messages, message{shardTopic, c.Args[1], c.Args[2]})
+		x.messages = append(x.messages, publication{shardTopic, c.Args[1], c.Args[2]})
 		c.W.Int(int64(c.srv.hub.listeners(shardTopic, c.Args[1])))
 		return nil
 	case c.row.full == "swapdb" && x.outer.exec != nil:
@@ -175,7 +175,7 @@ func (x *interpreter) callWithoutKeys() error {
 }
 
 // message is what a script has published.
-type message struct {
+type publication struct {
 	kind          topicKind
 	channel, text []byte
 }
@@ -189,7 +189,7 @@ func (x *interpreter) publish() {
 		return
 	}
 	for _, m := range x.messages {
-		c.called.messages = append(c.called.messages, message{m.kind, bytes.Clone(m.channel), bytes.Clone(m.text)})
+		c.called.messages = append(c.called.messages, publication{m.kind, bytes.Clone(m.channel), bytes.Clone(m.text)})
 	}
 }
 
@@ -202,7 +202,7 @@ func (c *call) inTurn() *resp.Session {
 }
 
 // publishAll sends the messages of a script. from is the session in whose turn that happens, or nil.
-func (s *Server) publishAll(messages []message, from *resp.Session) {
+func (s *Server) publishAll(messages []publication, from *resp.Session) {
 	for _, m := range messages {
 		if s.cluster != nil && m.kind == channelTopic {
 			s.cluster.Publish(m.channel, m.text)
@@ -218,7 +218,7 @@ type called struct {
 	lines   [][]byte // for monitors
 	failure []byte   // the last error reply
 
-	messages []message // that are still to be published
+	messages []publication // that are still to be published
 }
 
 // maxCalled bounds what is kept of them. A script that calls more commands has them counted earlier.

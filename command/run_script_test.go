@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestUndeclaredKeys checks that a script on a node that stands alone can use keys that it has not
+// TestUndeclaredKeys checks that a script on a standalone node can use keys that it has not
 // declared, and commands on all keys.
 func TestUndeclaredKeys(t *testing.T) {
 	notByCoordinator(t, "scripts cannot flush")

@@ -60,7 +60,7 @@ type exec struct {
 	added   []place // where clients wait for what the segments so far have added
 
 	// The current segment.
-	part    []queued
+	segment []queued
 	further int      // commands after it, if another node has them
 	keys    [][]int  // for each of its commands, the indexes of the keys in the transaction
 	checks  []check  // the watched keys, in the first segment
@@ -101,13 +101,13 @@ func (x *exec) run() {
 		for n < len(x.queue) && x.queue[n].row.inTurn() {
 			n++
 		}
-		part := x.queue[:max(n, bit(!first))]
-		x.queue = x.queue[len(part):]
-		x.call.recheck(part)
+		segment := x.queue[:max(n, bit(!first))]
+		x.queue = x.queue[len(segment):]
+		x.call.recheck(segment)
 		if n > 0 || first {
-			x.segment(part)
+			x.runSegment(segment)
 		} else {
-			x.runOne(&part[0])
+			x.runOne(&segment[0])
 		}
 	}
 	x.call.srv.wakeAt(x.added, nil)
@@ -146,12 +146,12 @@ func (x *exec) next(q *queued, keys []int) *call {
 	return c
 }
 
-// segment runs commands as one transaction. The first segment also checks the watched keys.
-func (x *exec) segment(part []queued) {
+// runSegment runs commands as one transaction. The first segment also checks the watched keys.
+func (x *exec) runSegment(segment []queued) {
 	c, t := &x.call, x.call.Txn
-	x.claim(part)
+	x.claim(segment)
 	x.from = c.W.Len()
-	if t.Len() == 0 && (c.srv.coordinator != nil || !slices.ContainsFunc(part, queued.mayUseKeys)) {
+	if t.Len() == 0 && (c.srv.coordinator != nil || !slices.ContainsFunc(segment, queued.mayUseKeys)) {
 		x.Decide(t)
 	} else if c.srv.coordinator != nil || x.large() || !c.srv.store.Try(t) {
 		c.W.Truncate(x.from) // Decide may have replied before it had to wait
@@ -172,20 +172,20 @@ func (x *exec) segment(part []queued) {
 }
 
 // claim starts the transaction of a segment and adds its keys.
-func (x *exec) claim(part []queued) {
+func (x *exec) claim(segment []queued) {
 	t := x.call.Txn
-	t.Reset(x.call.srv.store, x.mode(part), x.call.Now, x)
-	x.part, x.keys, x.checks = part, x.keys[:0], x.checks[:0]
+	t.Reset(x.call.srv.store, x.mode(segment), x.call.Now, x)
+	x.segment, x.keys, x.checks = segment, x.keys[:0], x.checks[:0]
 	if !x.begun {
 		for _, k := range slices.SortedFunc(maps.Keys(x.watched), watchedKey.compare) {
 			x.checks = append(x.checks, check{t.Key(replica.KeyIn(k.database, []byte(k.name))), x.watched[k]})
 		}
 	}
 	database := x.call.cl.database()
-	for i := range part {
+	for i := range segment {
 		var keys []int
-		if q := &part[i]; q.row.keyed() {
-			if x.call.served == nil { // otherwise the client's own node has said so
+		if q := &segment[i]; q.row.keyed() {
+			if x.call.forwarded == nil { // otherwise the client's own node has said so
 				q.database = database
 			}
 			database = q.database
@@ -196,15 +196,15 @@ func (x *exec) claim(part []queued) {
 		}
 		x.keys = append(x.keys, keys)
 		if x.call.tracks {
-			x.call.track(part[i].row, keys)
+			x.call.track(segment[i].row, keys)
 		}
 	}
-	x.call.own(slices.ContainsFunc(part, func(q queued) bool { return q.row.keyed() && x.call.touches(q.row) }))
+	x.call.own(slices.ContainsFunc(segment, func(q queued) bool { return q.row.keyed() && x.call.touches(q.row) }))
 }
 
 // flags returns the flags of the segment's commands, as if it had a WATCH for its checks.
 func (x *exec) flags() (has flag) {
-	for _, q := range x.part {
+	for _, q := range x.segment {
 		has |= q.row.flags
 	}
 	if len(x.checks) > 0 {
@@ -215,9 +215,9 @@ func (x *exec) flags() (has flag) {
 
 // mode returns the mode for a segment. Only in a cluster is there a difference between reading and
 // writing.
-func (x *exec) mode(part []queued) engine.Mode {
+func (x *exec) mode(segment []queued) engine.Mode {
 	writes := func(q queued) bool { return q.row.keyed() && q.row.any(write|mayReplicate) }
-	if x.call.srv.coordinator == nil || slices.ContainsFunc(part, writes) {
+	if x.call.srv.coordinator == nil || slices.ContainsFunc(segment, writes) {
 		return replica.Write
 	}
 	return replica.Read
@@ -238,15 +238,15 @@ func (x *exec) Decide(t *replica.Txn) {
 			w.NullArray()
 			return
 		}
-		w.Array(len(x.part) + len(x.queue) + x.further)
+		w.Array(len(x.segment) + len(x.queue) + x.further)
 	}
 	x.body = w.Len()
 	last := time.Now()
-	for i := range x.part {
-		c := x.next(&x.part[i], x.keys[i])
+	for i := range x.segment {
+		c := x.next(&x.segment[i], x.keys[i])
 		switch {
 		case !c.row.keyed():
-		case x.later != nil || c.served != nil:
+		case x.later != nil || c.forwarded != nil:
 			if err := c.decideLate(t); err != nil {
 				x.panicked = err
 			}
@@ -284,13 +284,13 @@ func (x *exec) finish() {
 	}
 	x.begun = true
 	at, replies := x.body, []byte(nil)
-	if slices.ContainsFunc(x.part, func(q queued) bool { return !q.row.keyed() }) {
+	if slices.ContainsFunc(x.segment, func(q queued) bool { return !q.row.keyed() }) {
 		replies = bytes.Clone(c.W.Bytes()[x.body:])
 		c.W.Truncate(x.body)
 	}
 	for i, r := range x.results {
-		if !x.part[i].row.keyed() {
-			x.runOne(&x.part[i])
+		if !x.segment[i].row.keyed() {
+			x.runOne(&x.segment[i])
 			continue
 		}
 		mark := at
@@ -299,7 +299,7 @@ func (x *exec) finish() {
 			c.W.Raw(replies[at-x.body : r.end-x.body])
 		}
 		at = r.end
-		x.next(&x.part[i], nil)
+		x.next(&x.segment[i], nil)
 		c.Failed = r.failed
 		c.hits = r.hits
 		c.misses = r.misses

@@ -4,46 +4,41 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/command/internal/datatype"
-	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// joined runs simple commands of a pipeline that follow one another. The checks of the first one hold for
-// all, and the clock is read once.
+// localBatch runs consecutive simple commands of a pipeline on a standalone node. The checks of the first command hold
+// for all, and the clock is read once.
 //
-// Those that follow one another and use the same key are one transaction. Finding the value, storing it and
-// writing it to a log is most of the work of commands such as LPUSH and INCR, and is done once for all of
-// them. If one of them fails, nothing has changed. Then those before it run again without it.
-type joined struct {
-	call    *call
-	hints   []hint     // of the commands of the transaction
-	cmds    [][][]byte // their words
-	ran     int        // number of them that have run
-	found   bool       // their key has a value
-	samples []sample   // of the commands of all transactions
-	members [][]byte   // memory for expect
+// Consecutive commands on the same key are one transaction. Finding the value, storing it and writing it to a log is most
+// of the work of commands such as LPUSH and INCR, and is done once for all of them. If one of them fails, nothing has
+// changed. Those before it then run again without it.
+type localBatch struct {
+	call     *call
+	hints    []hint     // of the commands of the transaction
+	cmds     [][][]byte // their words
+	ran      int        // number of them that have run
+	found    bool       // their key has a value
+	samples  []sample   // of the commands of all transactions
+	expected [][]byte   // memory for expect
 }
 
 // Bounds for the time that other clients wait for the locks of a transaction: the words of its
 // commands, and the bytes of its replies.
 const (
-	mostWords   = 1024
-	mostReplied = 64 << 10
+	maxBatchWords = 1024
+	maxBatchReply = 64 << 10
 )
 
-// joinedTime is longer than commands that run together usually take. If the slow log wants shorter times,
-// each command runs by itself.
-const joinedTime = 100 * time.Microsecond
-
-// join runs a command together with those after it. It returns false if there is nothing to join.
-// Then nothing has happened.
-func (w *worker) join(c *call) bool {
+// runLocalBatch runs a command and those after it as a local batch. If there is no such batch, it does nothing and
+// returns false.
+func (w *worker) runLocalBatch(c *call) bool {
 	a := &w.ahead
 	row := c.row
 	args := c.Args
 	key := c.key
-	if a.next >= len(a.hints) || !a.hints[a.next].joins || !a.hints[a.next-1].joins || key.Name == nil || !w.mayJoin(c) {
+	if a.next >= len(a.hints) || !a.hints[a.next].batchable || !a.hints[a.next-1].batchable || key.Name == nil || !w.mayBatchLocally(c) {
 		return false
 	}
 	if !c.cl.unrestricted() {
@@ -53,12 +48,12 @@ func (w *worker) join(c *call) bool {
 	c.Now = w.srv.store.Now(c.Wall)
 	c.Txn = w.txn
 	c.InBatch = true
-	w.joined.call = c
-	for a.next = first; a.next < len(a.hints) && c.W.Len()-mark < mostReplied && !c.W.TooLong() && w.unobserved(); {
+	w.local.call = c
+	for a.next = first; a.next < len(a.hints) && c.W.Len()-mark < maxBatchReply && !c.W.TooLong() && w.unobserved(); {
 		if a.next >= a.ready {
 			w.prefetch()
 		}
-		if !w.joinNext(c) {
+		if !w.runSameKey(c) {
 			break
 		}
 	}
@@ -71,30 +66,17 @@ func (w *worker) join(c *call) bool {
 	}
 	c.s.Skip(n - 1)
 	c.row, c.Args = a.hints[a.next-1].row, a.cmds[a.next-1]
-	w.noteJoined(c, n)
+	w.noteLocalBatch(c, n)
 	return true
 }
 
-// mayJoin reports whether the client's commands may run together.
-func (w *worker) mayJoin(c *call) bool {
-	return w.srv.coordinator == nil && c.view == nil && !c.tracks && !c.cl.caching && c.s.Replies() && len(c.cl.inflight.keys) == 0 && c.s.Input() < engine.Large &&
-		!w.srv.Settings().logsSlow(joinedTime)
-}
-
-// unobserved reports whether no other client could tell that commands run together.
-func (w *worker) unobserved() bool {
-	s := w.srv
-	return s.waits.awaited.Load() == 0 && !s.monitors.any() && s.pause.kind.Load() == int32(pauseNothing) &&
-		s.Settings().Events == ""
-}
-
-// joinNext runs the next commands that use the same key. It returns false if the first of them must run
+// runSameKey runs the next commands that use the same key. It returns false if the first of them must run
 // by itself.
-func (w *worker) joinNext(c *call) bool {
-	a, j := &w.ahead, &w.joined
+func (w *worker) runSameKey(c *call) bool {
+	a, j := &w.ahead, &w.local
 	h := &a.hints[a.next]
 	set, n := w.srv.Settings(), 1
-	if !h.joins || set.MaxMemory > 0 && h.row.has(denyoom) && !w.srv.hasRoom() {
+	if !h.batchable || set.MaxMemory > 0 && h.row.has(denyoom) && !w.srv.hasRoom() {
 		return false
 	}
 	if set.Eviction.Order != eviction.LeastFrequent { // a transaction is one access
@@ -132,8 +114,8 @@ func (a *ahead) sameKey() int {
 		h := &a.hints[i]
 		words += len(a.cmds[i])
 		// Handlers of strings do not see collections that are open.
-		if !h.repeats || !h.joins || h.mode != first.mode || h.row.has(typed) != first.row.has(typed) ||
-			h.row.has(denyoom) && !first.row.has(denyoom) || words > mostWords {
+		if !h.repeats || !h.batchable || h.mode != first.mode || h.row.has(typed) != first.row.has(typed) ||
+			h.row.has(denyoom) && !first.row.has(denyoom) || words > maxBatchWords {
 			return i - a.next
 		}
 	}
@@ -141,7 +123,7 @@ func (a *ahead) sameKey() int {
 }
 
 // Decide implements replica.Step.
-func (j *joined) Decide(t *replica.Txn) {
+func (j *localBatch) Decide(t *replica.Txn) {
 	c := j.call
 	c.W.Truncate(c.from)
 	c.Opened = c.Opened[:0]
@@ -161,7 +143,7 @@ func (j *joined) Decide(t *replica.Txn) {
 }
 
 // handle runs the handlers until one fails, or until the transaction is large.
-func (j *joined) handle() {
+func (j *localBatch) handle() {
 	c := j.call
 	defer c.recover()
 	for i := range j.cmds {
@@ -174,7 +156,7 @@ func (j *joined) handle() {
 			return
 		}
 		j.ran++
-		if c.W.Len()-c.from >= mostReplied {
+		if c.W.Len()-c.from >= maxBatchReply {
 			return
 		}
 		if c.MustStore() {
@@ -196,25 +178,25 @@ func (r *row) appendMember(to, args [][]byte) [][]byte {
 
 // expect tells a collection which members the commands from the i-th on will use, so that it waits for the
 // memory of all of them at once.
-func (j *joined) expect(o datatype.Opened, i int) {
+func (j *localBatch) expect(o datatype.Opened, i int) {
 	v, ok := o.Value.(expecter)
 	if !ok {
 		return
 	}
 	for end := min(i+prefetchKeys, len(j.cmds)); i < end; i++ {
-		j.members = j.hints[i].row.appendMember(j.members, j.cmds[i])
+		j.expected = j.hints[i].row.appendMember(j.expected, j.cmds[i])
 	}
-	members := j.members
-	j.members = j.members[:0]
+	members := j.expected
+	j.expected = j.expected[:0]
 	defer clear(members) // they would keep an input buffer alive
 	v.Expect(members)
 }
 
 // Done implements replica.Step.
-func (j *joined) Done(*replica.Txn) {}
+func (j *localBatch) Done(*replica.Txn) {}
 
 // count counts a command of the transaction.
-func (j *joined) count(r *row) {
+func (j *localBatch) count(r *row) {
 	n := len(j.samples)
 	if n == 0 || j.samples[n-1].row != r {
 		j.samples, n = append(j.samples, sample{row: r, more: -1}), n+1
@@ -226,10 +208,10 @@ func (j *joined) count(r *row) {
 	}
 }
 
-// noteJoined records n commands, which have taken an equal part of the time. c is the last one. If they were slow
+// noteLocalBatch records n commands, which have taken an equal part of the time. c is the last one. If they were slow
 // together, the slow log shows that one, because a command with a long reply is always the last.
-func (w *worker) noteJoined(c *call, n int) {
-	j, took := &w.joined, w.lap()
+func (w *worker) noteLocalBatch(c *call, n int) {
+	j, took := &w.local, w.lap()
 	for _, x := range j.samples {
 		x.took = took / time.Duration(n)
 		w.sample(x)

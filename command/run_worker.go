@@ -20,8 +20,8 @@ type worker struct {
 	frame   []byte        // memory for a message that is being encoded
 	spare   []spare       // at most keepStarted
 	ahead   ahead         // what is known about the next commands
-	joined  joined        // the command and those after it, if they run together
-	bundle  bundle        // the same in a cluster
+	local   localBatch    // the command and those after it, if they run together
+	batch   batch         // the same in a cluster
 	events  events        // of the current command
 
 	changed int64 // number of keys changed by its sessions that was not yet reported to the store
@@ -238,7 +238,7 @@ func (w *worker) reject(c *call, text string) {
 
 // execute runs a command and measures its time.
 func (w *worker) execute(c *call) resp.Verdict {
-	if w.join(c) {
+	if w.runLocalBatch(c) {
 		return resp.Done
 	}
 	r := c.row
@@ -319,7 +319,7 @@ func (w *worker) noteSlow(c *call, took time.Duration) {
 // onKeys runs a command while its keys are locked. If that would have to wait for other nodes, for
 // a disk or for a large value, it starts the command, which ends later.
 func (w *worker) onKeys(c *call) resp.Verdict {
-	if w.srv.coordinator != nil && w.share(c) {
+	if w.srv.coordinator != nil && w.addToRound(c) {
 		return resp.Done
 	}
 	c.Now, c.Txn = w.srv.store.Now(c.Wall), w.txn
@@ -359,14 +359,14 @@ func (w *worker) tried(c *call, mark int) {
 // claim starts the transaction of a command and adds its keys.
 func (c *call) claim() {
 	c.Txn.Reset(c.srv.store, c.mode(), c.Now, c)
-	if c.row.has(partly) {
+	if c.row.has(partial) {
 		c.Txn.UseParts()
 	}
 	switch {
 	case c.key.Name != nil:
 		c.Keys = append(c.Keys, c.Txn.Key(c.key))
-	case c.bundle != nil:
-		c.bundle.claim(c)
+	case c.batch != nil:
+		c.batch.claim(c)
 	default:
 		c.pos, c.Keys = c.row.addKeys(c.Txn, c.Database, c.Args, c.pos, c.Keys)
 		c.anchor(c.row.flags, c.Database)
@@ -395,7 +395,7 @@ func (c *call) anchor(has flag, database uint8) {
 // own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
 func (c *call) own(touch bool) {
 	c.Txn.Origin = c.s.ID()
-	if c.row.has(joins) && !c.InExec {
+	if c.row.has(batchable) && !c.InExec {
 		c.Txn.TouchOnly(touch)
 	} else {
 		c.Txn.NoteUse(touch)

@@ -37,14 +37,14 @@ type started struct {
 	arrival   uint64                  // number of the session's input that contained the command
 	reuses    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
-	bundle    *bundle                 // memory for that of the call; may be nil
-	letter    *letter                 // memory for the request to another node; may be nil
-	parts     parts                   // of a loose bundle
-	whole     *started                // the bundle that this command is a part of, or nil
-	shares    []*share                // of the members of a mixed bundle; nil for those that are parts
-	replies   resp.Writer             // of these members
-	uncounted atomic.Bool             // the mixed bundle no longer counts in Server.inFlight
-	member    int                     // its index there
+	batch     *batch                  // memory for that of the call; may be nil
+	message   *message                // memory for the request to another node; may be nil
+	parts     parts                   // of a multi-slot batch
+	parent    *started                // the batch that this command is a part of, or nil
+	entries   []*batchEntry           // of a cross-client batch; nil for those that are parts
+	replies   resp.Writer             // of these entries
+	uncounted atomic.Bool             // the cross-client batch no longer counts in Server.inFlight
+	index     int                     // its index in the parent
 
 	// The first memory of buf, args and keys, and of the open collections.
 	few struct {
@@ -93,10 +93,10 @@ func (w *worker) start(c *call) {
 		w.srv.store.Start(x.txn, x)
 		return
 	}
-	if b := c.bundle; b != nil {
-		c.s.Skip(len(b.members) - 1)
-		w.ahead.next += len(b.members) - 1
-		c.cl.last.Store(b.members[len(b.members)-1].row)
+	if b := c.batch; b != nil {
+		c.s.Skip(len(b.commands) - 1)
+		w.ahead.next += len(b.commands) - 1
+		c.cl.last.Store(b.commands[len(b.commands)-1].row)
 	}
 	x.prepare()
 	if !x.follow(before) {
@@ -109,7 +109,7 @@ func (x *started) prepare() {
 	c := &x.call
 	c.inCluster(&x.request, x, x, c.flags())
 	x.request.Overwrite = c.row.isOverwrite(c.Args)
-	if c.bundle != nil && c.bundle.loose != notLoose {
+	if c.batch != nil && c.batch.multiSlot != notMultiSlot {
 		x.request.Parts = x
 		x.parts.open.Store(1)
 	}
@@ -117,8 +117,8 @@ func (x *started) prepare() {
 
 // flags returns those of the call's commands.
 func (c *call) flags() flag {
-	if c.bundle != nil {
-		return c.bundle.flags()
+	if c.batch != nil {
+		return c.batch.flags()
 	}
 	return c.row.flags
 }
@@ -165,10 +165,10 @@ func (w *worker) newStarted(c *call) *started {
 	x.txn, w.txn = w.txn, x.txn
 	x.call = *c
 	x.startedAt, x.arrival = w.now(), c.s.Arrivals()
-	if c.bundle == nil {
+	if c.batch == nil {
 		x.kept, x.buf, x.args = c.keepArgs(x.buf[:0], x.args[:0])
 	} else {
-		x.takeBundle(c.bundle)
+		x.takeBatch(c.batch)
 	}
 	x.keys = append(x.keys[:0], c.Keys...)
 	if c.key.Name != nil { // its only key, whose position was already known
@@ -190,14 +190,14 @@ func (w *worker) newStarted(c *call) *started {
 	return x
 }
 
-// takeBundle copies a bundle.
-func (x *started) takeBundle(b *bundle) {
-	if x.bundle == nil {
-		x.bundle = new(bundle)
+// takeBatch copies a batch.
+func (x *started) takeBatch(b *batch) {
+	if x.batch == nil {
+		x.batch = new(batch)
 	}
 	x.buf, x.args = copyWords(x.buf[:0], x.args[:0], b.words)
-	x.bundle.members, x.bundle.words, x.call.bundle = append(x.bundle.members[:0], b.members...), x.args, x.bundle
-	x.bundle.loose, x.bundle.touch = b.loose, b.touch
+	x.batch.commands, x.batch.words, x.call.batch = append(x.batch.commands[:0], b.commands...), x.args, x.batch
+	x.batch.multiSlot, x.batch.touch = b.multiSlot, b.touch
 	clear(b.words) // they would keep an input buffer alive
 }
 
@@ -260,8 +260,8 @@ func (c *call) decideLate(t *replica.Txn) error {
 	err := c.srv.guarded(c.row.full, func() error {
 		if c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()) {
 			c.Fail(datatype.ErrOOM)
-		} else if c.bundle != nil {
-			c.bundle.decide(c, t)
+		} else if c.batch != nil {
+			c.batch.decide(c, t)
 		} else {
 			c.decide(t)
 		}
@@ -294,12 +294,12 @@ func (x *started) Done(t *replica.Txn) {
 
 // leave gives the command back to the session's turn.
 func (x *started) leave() {
-	if len(x.shares) > 0 {
-		x.leaveMixed()
+	if len(x.entries) > 0 {
+		x.leaveCrossClient()
 		return
 	}
-	if x.whole != nil {
-		x = x.whole
+	if x.parent != nil {
+		x = x.parent
 	}
 	if x.request.Parts != nil && x.parts.open.Add(-1) > 0 {
 		return
@@ -328,8 +328,8 @@ func (x *started) finish() bool {
 	if x.overlaps {
 		c.cl.complete(x, c.W.Len())
 	}
-	if took := x.endedAt.Sub(x.startedAt); c.bundle != nil {
-		c.bundle.executed(c, took)
+	if took := x.endedAt.Sub(x.startedAt); c.batch != nil {
+		c.batch.executed(c, took)
 	} else {
 		w.executed(c, took, 0)
 	}
@@ -351,16 +351,16 @@ func (w *worker) free(x *started) {
 		return
 	}
 	clear(x.args)
-	clear(x.shares)
+	clear(x.entries)
 	txn := x.txn
 	buf := x.buf
 	args := x.args
 	keys := x.keys
 	ended := x.ended
-	b := x.bundle
-	shares, replies, letter := x.shares[:0], x.replies, x.letter
-	if letter != nil {
-		letter.reset()
+	b := x.batch
+	entries, replies, msg := x.entries[:0], x.replies, x.message
+	if msg != nil {
+		msg.reset()
 	}
 	*x = started{} // then set each field, because a literal would be built elsewhere and copied
 	x.txn = txn
@@ -368,7 +368,7 @@ func (w *worker) free(x *started) {
 	x.args = args
 	x.keys = keys
 	x.ended = ended
-	x.bundle = b
-	x.shares, x.replies, x.letter = shares, replies, letter
+	x.batch = b
+	x.entries, x.replies, x.message = entries, replies, msg
 	w.spare = append(w.spare, spare{x, txn})
 }

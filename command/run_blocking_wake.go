@@ -319,7 +319,7 @@ func (k *waker) Done(*replica.Txn) {
 	k.run()
 }
 
-// ran ends a command. After a reply, the next client at the same place gets its turn.
+// ran ends a command. After a reply, the next client at the same place is served.
 func (k *waker) ran() {
 	x := k.x.waiting
 	k.call.sendEvents(&k.txn)

@@ -10,8 +10,8 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// This file blocks the client of a command that has called wait. blocking_clients.go holds the blocked clients, and
-// blocking_wake.go runs their commands again.
+// This file blocks the client of a command that has asked for a wait. run_blocking_clients.go holds the blocked clients, and
+// run_blocking_wake.go runs their commands again.
 
 // markLapsed is called at the start of a transaction. If it writes, it removes those of its keys that
 // have expired, for which clients may wait.
@@ -36,10 +36,10 @@ func (c *call) wakesIn(databases ...uint8) func() {
 // beginWait adds the client to those that wait. A forwarded command only notes the wait, because its client waits at its
 // own node.
 func (c *call) beginWait(f datatype.WaitFor) {
-	if c.served != nil {
+	if c.forwarded != nil {
 		copied := f
 		_, copied.Args = copyWords(nil, nil, f.Args)
-		c.served.waits = &copied
+		c.forwarded.waits = &copied
 		return
 	}
 	c.blocked = &waiting{cl: c.cl, row: c.row, timedOut: (*resp.Writer).NullArray, again: c.repeatable(f)}
@@ -91,7 +91,7 @@ func (w *worker) blocks(c *call) bool {
 	return c.blocked != nil
 }
 
-// block makes the session wait after a command that has called wait. later is for its reply.
+// block makes the session wait after a command that has asked for a wait. later is for its reply.
 func (w *worker) block(c *call, later *resp.Later) {
 	x := c.blocked
 	later.Then(func() bool {

@@ -53,7 +53,7 @@ type repeated struct {
 	keys   []engine.Key    // of the command
 	wishes []datatype.Wish // one for each key if it waits for streams, or else nil
 	upTo   engine.Position
-	in     []turn // its places in queues
+	in     []queuePosition // its places in queues
 
 	// running says that the command is running, for the first time or again. If elements are added
 	// meanwhile where it waits, missed notes the place.
@@ -89,8 +89,8 @@ type waiter struct {
 	datatype.Wish
 }
 
-// turn is the place of a client in a queue.
-type turn struct {
+// queuePosition is the place of a client in a queue.
+type queuePosition struct {
 	q *queue
 	e *list.Element
 }
@@ -155,7 +155,7 @@ func (w *waits) enqueue(x *waiting, i int) {
 	if a.wishes != nil {
 		entry.Wish = a.wishes[i]
 	}
-	a.in = append(a.in, turn{q, q.PushBack(entry)})
+	a.in = append(a.in, queuePosition{q, q.PushBack(entry)})
 }
 
 // block begins the wait of a client that has joined. It returns the places where the client has

@@ -15,26 +15,26 @@ func FuzzForwarded(f *testing.F) {
 	srv := newGenericNode(f, 2).srv
 	apart := []byte{0xff}
 	seed := func(kind int, numbers []int, command string) {
-		l := newLetter()
-		l.put(kind, 2, 1, 0)
-		l.putWord([]byte("default"))
-		l.put(numbers...)
-		l.putWords(bytes.Fields([]byte(command)))
-		l.putWord(nil)
-		if _, err := srv.newServed(l.sealed()); err != nil {
+		msg := newMessage()
+		msg.put(kind, 2, 1, 0)
+		msg.putWord([]byte("default"))
+		msg.put(numbers...)
+		msg.putWords(bytes.Fields([]byte(command)))
+		msg.putWord(nil)
+		if _, err := srv.newForwarded(msg.encode()); err != nil {
 			f.Fatalf("%s: %v", command, err)
 		}
-		f.Add(bytes.Join(l.sealed(), apart))
+		f.Add(bytes.Join(msg.encode(), apart))
 	}
 	seed(forOne, nil, "HSET key field value")
 	seed(forDatabase, nil, "KEYS *")
 	seed(forExec, []int{0, 0, 0, 1, 1}, "INCR key")
 	f.Fuzz(func(t *testing.T, data []byte) {
-		x, err := srv.newServed(bytes.Split(data, apart))
+		x, err := srv.newForwarded(bytes.Split(data, apart))
 		if err != nil {
 			return
 		}
-		all := x.exec.part
+		all := x.exec.segment
 		if x.kind != forExec {
 			all = []queued{{row: x.call.row, args: x.call.Args}}
 		}
@@ -61,12 +61,12 @@ func TestRemovedCommand(t *testing.T) {
 	}
 }
 
-// TestResultsOfAFailedBundle has a bundle whose error is shorter than the replies that it replaces.
+// TestResultsOfAFailedBundle has a batch whose error is shorter than the replies that it replaces.
 func TestResultsOfAFailedBundle(t *testing.T) {
 	const errorSize = 40
-	b, l := bundle{members: []member{{end: 100}, {end: 200}}}, newLetter()
-	b.putResults(l, errorSize)
-	got := openLetter(l.sealed())
+	b, msg := batch{commands: []batchCommand{{end: 100}, {end: 200}}}, newMessage()
+	b.putResults(msg, errorSize)
+	got := decodeMessage(msg.encode())
 	b.takeResults(&got, errorSize)
 	if got.end() != nil {
 		t.Error(got.end())

@@ -71,7 +71,7 @@ func (c *countedCopies) use(other Copies) { c.instead.Store(&other) }
 type idleNode struct {
 	*blockingNode
 	runs    *atomic.Int64
-	copies  *countedCopies // nil on a node that stands alone
+	copies  *countedCopies // nil on a standalone node
 	clients []*genericConn
 }
 
@@ -276,7 +276,7 @@ type remoteLeader struct {
 
 func (r remoteLeader) Start(x *coordinator.Call) {
 	x.Txn.Begin(x.Step)
-	idle := served{call: &call{Call: datatype.Call{W: resp.NewWriter(2, nil)}}, waits: &datatype.WaitFor{Kind: record.List, Timeout: r.remembers}}
+	idle := forwarded{call: &call{Call: datatype.Call{W: resp.NewWriter(2, nil)}}, waits: &datatype.WaitFor{Kind: record.List, Timeout: r.remembers}}
 	x.Txn.Finish(cmp.Or(r.err, x.Command.Ran(idle.result(nil))), 0, 0)
 }
 

@@ -28,10 +28,10 @@ type hint struct {
 	key engine.Key // the key at row.first; Name is nil if it is unknown
 
 	// The other fields are only set if there is a key.
-	mode    engine.Mode // of its transaction
-	repeats bool        // the command before has the same key
-	loose   looseKind   // in a cluster
-	joins   bool        // it can run together with others: see joined
+	mode      engine.Mode   // of its transaction
+	repeats   bool          // the command before has the same key
+	multiSlot multiSlotKind // in a cluster
+	batchable bool          // it can run in a batch
 }
 
 // Ahead implements resp.Worker.
@@ -45,7 +45,7 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		return
 	}
 	var r *row
-	database, loose := clientOf(s).database(), w.looseKinds(clientOf(s), len(cmds))
+	database, kind := clientOf(s).database(), w.multiSlotLimit(clientOf(s), len(cmds))
 	for i, args := range cmds {
 		a.hints = append(a.hints, hint{})
 		h := &a.hints[i]
@@ -60,7 +60,7 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 			continue
 		}
 		name, last := args[r.first], &a.hints[max(i-1, 0)].key
-		h.mode, h.joins, h.repeats = r.mode(args), r.has(joins), last.Name != nil && bytes.Equal(name, last.Name)
+		h.mode, h.batchable, h.repeats = r.mode(args), r.has(batchable), last.Name != nil && bytes.Equal(name, last.Name)
 		if h.repeats {
 			h.key.Slot = last.Slot
 			h.key.Space = last.Space
@@ -69,8 +69,8 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 		} else {
 			replica.SetKey(&h.key, database, name)
 		}
-		if loose != notLoose {
-			a.sort(i, loose)
+		if kind != notMultiSlot {
+			a.classify(i, kind)
 		}
 	}
 }
@@ -82,8 +82,8 @@ const prefetchKeys = 16
 // prefetch announces the keys of the next commands to the store.
 func (w *worker) prefetch() {
 	a := &w.ahead
-	loose := a.beginsLoose(a.next)
-	if loose && a.hints[a.next].loose != exactWrite { // the transaction of the bundle does that
+	multiSlot := a.beginsMultiSlot(a.next)
+	if multiSlot && a.hints[a.next].multiSlot != exactWrite { // the transaction of the batch does that
 		a.ready = a.next + 1
 		return
 	}
@@ -101,7 +101,7 @@ func (w *worker) prefetch() {
 	}
 	if len(a.reads)+len(a.keys) > 1 {
 		if copies := w.srv.coordinator; copies != nil {
-			if !loose {
+			if !multiSlot {
 				w.prefetchSpare(a.ready - a.next)
 			}
 			if a.hints[a.next].mode == replica.Write {
@@ -142,7 +142,7 @@ func (r *row) oneKey() bool {
 }
 
 // Glance implements resp.Worker. It takes all keys for those of database 0. Reads of strings gain nothing by it.
-func (w *worker) Glance(requests []resp.Glimpse) {
+func (w *worker) Glance(requests []resp.Peek) {
 	a := &w.ahead
 	a.reads, a.keys = a.reads[:0], a.keys[:0]
 	for _, g := range requests {

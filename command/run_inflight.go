@@ -46,9 +46,9 @@ type inflight struct {
 	kind      overlapKind // of all of them, on a standalone node
 	keys      []pendingKey
 	reply     int    // size of the largest recent reply
-	unbundled int    // commands that must not begin a loose bundle
-	unshared  int    // commands that must not be shares
-	shares    bool   // the only one is a share, which all others wait for
+	unbatched int    // commands that must not begin a multi-slot batch
+	alone     int    // commands that must not be in a cross-client batch
+	inRound   bool   // the only one is in a cross-client batch, which all others wait for
 	queued    bool   // the session's next command waits for all running commands,
 	waitFor   uint64 // or only for those on the key with this hash, if it is not 0
 }
@@ -60,8 +60,8 @@ type pendingKey struct {
 	// overwrite says that the write is an overwrite. Until it completes, the coordinator may
 	// reissue it with a later timestamp, so a command that reads the key must wait.
 	overwrite bool
-	loose     looseKind // of its bundle
-	leads     bool      // it is a read of only this key, in a cluster, which another one can follow
+	multiSlot multiSlotKind // of its batch
+	leads     bool          // it is a read of only this key, in a cluster, which another one can follow
 	of        *started
 }
 
@@ -84,7 +84,7 @@ func (s *Server) overwrites(r *row, args [][]byte) bool {
 
 // mustDrain reports whether a command must wait for all running commands, whatever its keys are.
 func (f *inflight) mustDrain(kind overlapKind, mixed bool) bool {
-	return f.shares || len(f.keys) > 0 && kind != f.kind && (!mixed || kind == noOverlap)
+	return f.inRound || len(f.keys) > 0 && kind != f.kind && (!mixed || kind == noOverlap)
 }
 
 // blockingKey reports whether a command must wait for a running command on one of its keys, and
@@ -96,8 +96,8 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	follows := kind == reading && t.Len() == 1
 	for i := range t.Len() {
 		if hash, _ := t.HashAt(i); f.conflicts(hash, kind, overwrite, follows) {
-			if slices.ContainsFunc(f.keys, func(a pendingKey) bool { return a.hash == hash && a.loose != notLoose && a.kind == kind }) {
-				f.unbundled = unbundledCommands
+			if slices.ContainsFunc(f.keys, func(a pendingKey) bool { return a.hash == hash && a.multiSlot != notMultiSlot && a.kind == kind }) {
+				f.unbatched = unbatchedCommands
 			}
 			return hash, true
 		}
@@ -114,8 +114,8 @@ func (f *inflight) conflicts(hash uint64, kind overlapKind, overwrite, follows b
 			continue
 		}
 		inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite) || follows && a.leads
-		// The parts of a loose bundle may start late. Only the log of a slot keeps later commands behind them.
-		if !inOrder || a.loose == plainWrite || a.loose == exactWrite && overwrite {
+		// The parts of a multi-slot batch may start late. Only the log of a slot keeps later commands behind them.
+		if !inOrder || a.multiSlot == plainWrite || a.multiSlot == exactWrite && overwrite {
 			return true
 		}
 	}
@@ -150,8 +150,8 @@ func (cl *client) admit(x *started) bool {
 	f.kind = kind
 	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.Args), of: x}
 	a.leads = c.srv.coordinator != nil && kind == reading && n == 1
-	if c.bundle != nil {
-		a.loose = c.bundle.loose
+	if c.batch != nil {
+		a.multiSlot = c.batch.multiSlot
 	}
 	for i := range n {
 		a.hash, _ = c.Txn.HashAt(i)
@@ -160,7 +160,7 @@ func (cl *client) admit(x *started) bool {
 	return true
 }
 
-// complete removes a command that has completed with a reply of a size. x is nil for a share.
+// complete removes a command that has completed with a reply of a size. x is nil for a batch entry.
 func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
 	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })

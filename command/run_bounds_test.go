@@ -15,7 +15,7 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// TestRefusedBeforeAllocating sends short commands that ask for much memory to a node that stands alone.
+// TestRefusedBeforeAllocating sends short commands that ask for much memory to a standalone node.
 func TestRefusedBeforeAllocating(t *testing.T) {
 	notByCoordinator(t, "SORT has no GET")
 	n := newGenericNode(t, 2)

@@ -98,7 +98,7 @@ func (s *Server) large() bool { return s.store.Keys() > manyKeys }
 // job writes the reply to w, or returns an error for the reply. With wait = true, its changes must
 // be committed when it returns.
 func (c *call) runJob(small bool, job job) {
-	if c.InScript || c.served != nil { // it runs in the background itself
+	if c.InScript || c.forwarded != nil { // it runs in the background itself
 		if err := job(c.W, true); err != nil {
 			c.FailInstead(0, storeError(err))
 		}

@@ -1,8 +1,11 @@
 package command
 
 import (
+	"time"
+
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -29,13 +32,13 @@ type call struct {
 
 	// pending says that the command continues in later turns of the session. Whoever sets it must
 	// do at the end of the command what execute does otherwise.
-	pending  bool
-	from     int      // where the reply starts, while the command runs in its session's turn
-	bundle   *bundle  // nil unless it stands for several commands
-	versions []watch  // the versions that WATCH has read
-	blocked  *waiting // the command waits for elements
-	missed   []place  // what it has missed by waits of runs that do not count
-	served   *served  // nil unless another node has forwarded the command
+	pending   bool
+	from      int        // where the reply starts, while the command runs in its session's turn
+	batch     *batch     // nil unless it stands for several commands
+	versions  []watch    // the versions that WATCH has read
+	blocked   *waiting   // the command waits for elements
+	missed    []place    // what it has missed by waits of runs that do not count
+	forwarded *forwarded // nil unless another node has forwarded the command
 
 	hits, misses int32 // keys that a readonly command found and did not find
 
@@ -72,5 +75,12 @@ func (c *call) recover() {
 	}
 	if damaged := c.Interrupted(e); damaged {
 		c.srv.log.Error("the collection under a key is damaged", "command", c.row.full, "err", e)
+	}
+}
+
+// followTime gives the call the time of its transaction, which the log of a slot moves forward while the call waits.
+func (c *call) followTime(t *replica.Txn) {
+	if t.Now() > c.Now {
+		c.Now, c.Wall = t.Now(), time.Now()
 	}
 }

@@ -11,17 +11,17 @@ import (
 // large reports whether the arguments make the command large. Large arguments are still in the
 // session's own buffer. If the command changes only a part of a value, the value may be large already.
 func (c *call) large() bool {
-	return c.s.Input() >= engine.Large && wordBytes(c.Args) >= engine.Large || !c.row.has(partly) && c.row.large(c.Args)
+	return c.s.Input() >= engine.Large && wordBytes(c.Args) >= engine.Large || !c.row.has(partial) && c.row.large(c.Args)
 }
 
 // large reports whether the commands of the segment together are large.
 func (x *exec) large() bool {
 	n := 0
-	for i := range x.part {
-		if x.part[i].row.large(x.part[i].args) {
+	for i := range x.segment {
+		if x.segment[i].row.large(x.segment[i].args) {
 			return true
 		}
-		n += wordBytes(x.part[i].args)
+		n += wordBytes(x.segment[i].args)
 	}
 	return n >= engine.Large
 }

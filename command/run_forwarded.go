@@ -17,8 +17,8 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// served is a command that another node has forwarded. It runs with a client that has no connection.
-type served struct {
+// forwarded is a command that another node has forwarded. It runs with a client that has no connection.
+type forwarded struct {
 	kind    int
 	call    *call
 	exec    exec // has the call. Only forExec uses the rest
@@ -32,38 +32,38 @@ type served struct {
 	waits     *datatype.WaitFor // the command has found nothing
 	libraries []*library        // that differ from this node's
 
-	memory servedMemory
+	memory forwardedMemory
 }
 
-// servedMemory is what a served command keeps for the next one.
-type servedMemory struct {
+// forwardedMemory is what a forwarded command keeps for the next one.
+type forwardedMemory struct {
 	txn       *replica.Txn
-	bundle    bundle
+	batch     batch
 	reply     []byte
-	result    letter
+	result    message
 	keys, pos []int
 }
 
-// spareServed has served commands that have ended.
-var spareServed = sync.Pool{New: func() any { return &served{memory: servedMemory{txn: new(replica.Txn)}} }}
+// spareForwarded has forwarded commands that have ended.
+var spareForwarded = sync.Pool{New: func() any { return &forwarded{memory: forwardedMemory{txn: new(replica.Txn)}} }}
 
 // free keeps a simple command's memory after its end. Others may still refer to the client of another one.
-func (x *served) free() {
+func (x *forwarded) free() {
 	c, m := x.call, x.memory
-	if x.kind == forExec || !c.row.has(joins) || cap(c.W.Bytes()) > keepArgs {
+	if x.kind == forExec || !c.row.has(batchable) || cap(c.W.Bytes()) > keepArgs {
 		return
 	}
-	clear(m.bundle.words)
+	clear(m.batch.words)
 	m.result.reset()
 	m.reply, m.keys, m.pos = c.W.Bytes()[:0], c.Keys[:0], c.pos[:0]
-	*x = served{}
+	*x = forwarded{}
 	x.memory = m
-	spareServed.Put(x)
+	spareForwarded.Put(x)
 }
 
 // Serve starts a command that another node has forwarded: see exact.Options.Serve.
 func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
-	x, err := s.newServed(request)
+	x, err := s.newForwarded(request)
 	if err != nil {
 		done(nil, 0, err)
 		return
@@ -75,7 +75,7 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	x.from, x.done = b.From, done
 	switch x.kind {
 	case forExec:
-		x.exec.claim(x.exec.part)
+		x.exec.claim(x.exec.segment)
 		has = x.exec.flags()
 	case forDatabase:
 		s.claimDatabase(c.Txn, c.row, c.Database, x)
@@ -88,9 +88,9 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 	s.coordinator.Start(&x.request)
 }
 
-// runAside is Serve for a request of this node about one command, which no client has sent.
-func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
-	x, err := s.newServed(request)
+// runInternal is Serve for a request of this node about one command, which no client has sent.
+func (s *Server) runInternal(request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
+	x, err := s.newForwarded(request)
 	if err != nil {
 		done(nil, 0, err)
 		return
@@ -100,7 +100,7 @@ func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engin
 	c.claim()
 	switch {
 	case s.coordinator != nil:
-		c.inCluster(&x.request, x, aside{c, request}, c.flags())
+		c.inCluster(&x.request, x, internalCall{c, request}, c.flags())
 		x.request.Anywhere = true
 		s.coordinator.Start(&x.request)
 	default:
@@ -108,35 +108,35 @@ func (s *Server) runAside(request [][]byte, done func(result [][]byte, pos engin
 	}
 }
 
-// aside is a command of runAside that another node has to run.
-type aside struct {
+// internalCall is a command of runInternal that another node has to run.
+type internalCall struct {
 	call    *call
 	request [][]byte
 }
 
-func (a aside) Words() [][]byte { return a.request }
+func (a internalCall) Words() [][]byte { return a.request }
 
-func (a aside) Ran(result [][]byte) error {
-	l := openLetter(result)
-	a.call.takeResult(&l)
-	return l.end()
+func (a internalCall) Ran(result [][]byte) error {
+	msg := decodeMessage(result)
+	a.call.takeResult(&msg)
+	return msg.end()
 }
 
-// newServed reads a request.
-func (s *Server) newServed(request [][]byte) (*served, error) {
-	l, x := openLetter(request), spareServed.Get().(*served)
+// newForwarded reads a request.
+func (s *Server) newForwarded(request [][]byte) (*forwarded, error) {
+	msg, x := decodeMessage(request), spareForwarded.Get().(*forwarded)
 	c, cl, m := &x.exec.call, &x.client, &x.memory
-	x.kind, x.call, cl.s = l.upTo(forDatabase), c, &x.session
+	x.kind, x.call, cl.s = msg.upTo(forDatabase), c, &x.session
 	*c = call{
 		Call: datatype.Call{Env: &s.env, Txn: m.txn, Keys: m.keys, Wall: time.Now()},
-		s:    cl.s, cl: cl, srv: s, view: s.topology.Load(), pos: m.pos, served: x,
+		s:    cl.s, cl: cl, srv: s, view: s.topology.Load(), pos: m.pos, forwarded: x,
 	}
-	c.W = resp.NewWriter(max(l.upTo(3), 2), m.reply)
-	c.Database = uint8(l.upTo(replica.Databases - 1))
+	c.W = resp.NewWriter(max(msg.upTo(3), 2), m.reply)
+	c.Database = uint8(msg.upTo(replica.Databases - 1))
 	c.Now = s.store.Now(c.Wall)
 	cl.selected.Store(uint32(c.Database))
-	cl.mark(markNoTouch, l.flag())
-	account := s.users.Get(string(l.word()))
+	cl.mark(markNoTouch, msg.flag())
+	account := s.users.Get(string(msg.word()))
 	if account == nil {
 		return nil, &coordinator.Error{Text: "NOPERM the node that leads the key's slot does not know this user"}
 	}
@@ -144,25 +144,25 @@ func (s *Server) newServed(request [][]byte) (*served, error) {
 	if s.Settings().Events != "" {
 		c.collectEvents(&x.exec.events)
 	}
-	if x.kind != forBundle { // a bundle has a list of its own
-		l.words = slices.Clone(l.words)
+	if x.kind != forBatch { // a batch has a list of its own
+		msg.words = slices.Clone(msg.words)
 	}
 	switch x.kind {
 	case forExec:
-		x.readExec(&l)
-	case forBundle:
-		c.bundle = &m.bundle
-		c.bundle.read(s, c.Database, &l)
-		c.row, c.Args = c.bundle.members[0].row, c.bundle.words[:c.bundle.members[0].to]
+		x.readExec(&msg)
+	case forBatch:
+		c.batch = &m.batch
+		c.batch.read(s, c.Database, &msg)
+		c.row, c.Args = c.batch.commands[0].row, c.batch.words[:c.batch.commands[0].to]
 	case forWoken:
-		x.woken = datatype.Woken{Key: l.upTo(math.MaxInt32), Kind: record.Type(l.number()), Gone: string(l.word())}
+		x.woken = datatype.Woken{Key: msg.upTo(math.MaxInt32), Kind: record.Type(msg.number()), Gone: string(msg.word())}
 		c.Woken = &x.woken
 		fallthrough
 	default:
-		c.row, c.Args = x.readCommand(&l)
-		l.bad = l.bad || c.row.onValues() == (x.kind == forDatabase)
+		c.row, c.Args = x.readCommand(&msg)
+		msg.bad = msg.bad || c.row.onValues() == (x.kind == forDatabase)
 	}
-	return x, l.end()
+	return x, msg.end()
 }
 
 // rowOf returns the row of a command, or nil if it is malformed.
@@ -182,11 +182,11 @@ func (s *Server) rowOf(args [][]byte) *row {
 }
 
 // readCommand reads what putCommand has written.
-func (x *served) readCommand(l *letter) (*row, [][]byte) {
-	srv, args, text := x.call.srv, l.someWords(), l.word()
+func (x *forwarded) readCommand(msg *message) (*row, [][]byte) {
+	srv, args, text := x.call.srv, msg.someWords(), msg.word()
 	r := srv.rowOf(args)
 	if r == nil || r.has(wholeRecord) {
-		l.bad = true
+		msg.bad = true
 		return srv.table.all["ping"], ping
 	}
 	switch all := &srv.admin.scripts; {
@@ -206,33 +206,33 @@ func (x *served) readCommand(l *letter) (*row, [][]byte) {
 }
 
 // readExec reads what exec.Words has written.
-func (x *served) readExec(l *letter) {
+func (x *forwarded) readExec(msg *message) {
 	e := &x.exec
 	e.call.InExec, e.call.exec, e.call.row = true, e, x.call.srv.table.all["exec"]
-	e.begun, e.further, e.watched = l.flag(), l.upTo(math.MaxInt32), map[watchedKey]uint64{}
-	for range l.upTo(len(l.words)) {
-		database, version := uint8(l.upTo(replica.Databases-1)), l.number()
-		e.watched[watchedKey{database, string(l.word())}] = version
+	e.begun, e.further, e.watched = msg.flag(), msg.upTo(math.MaxInt32), map[watchedKey]uint64{}
+	for range msg.upTo(len(msg.words)) {
+		database, version := uint8(msg.upTo(replica.Databases-1)), msg.number()
+		e.watched[watchedKey{database, string(msg.word())}] = version
 	}
-	for range l.upTo(len(l.words)) {
-		q := queued{database: uint8(l.upTo(replica.Databases - 1))}
-		q.row, q.args = x.readCommand(l)
-		e.part = append(e.part, q)
+	for range msg.upTo(len(msg.words)) {
+		q := queued{database: uint8(msg.upTo(replica.Databases - 1))}
+		q.row, q.args = x.readCommand(msg)
+		e.segment = append(e.segment, q)
 	}
 }
 
 // Decide implements replica.Step.
-func (x *served) Decide(t *replica.Txn) {
+func (x *forwarded) Decide(t *replica.Txn) {
 	c := x.call
 	x.waits = nil
 	switch x.kind {
-	case forOne, forBundle:
+	case forOne, forBatch:
 		c.decideAlone(t)
 	case forExec:
 		x.exec.Decide(t)
 	case forWoken:
 		if x.woken.Key >= len(c.Keys) {
-			c.FailInstead(0, storeError(errLetter))
+			c.FailInstead(0, storeError(errMessage))
 		} else {
 			c.decideWoken(t)
 			if x.woken.Idle {
@@ -249,10 +249,10 @@ func (x *served) Decide(t *replica.Txn) {
 	}
 }
 
-// Foresee implements exact.Foreseer, for simple writes that look first, and whose end nobody here waits for.
-func (x *served) Foresee() [][]byte {
+// Foresee implements exact.Foreseer, for simple read-modify-writes whose end nobody here waits for.
+func (x *forwarded) Foresee() [][]byte {
 	c, r := x.call, &x.request
-	if x.kind != forOne && x.kind != forBundle || !c.row.has(joins) || !c.Txn.Writes() || r.Overwrite ||
+	if x.kind != forOne && x.kind != forBatch || !c.row.has(batchable) || !c.Txn.Writes() || r.Overwrite ||
 		len(c.Txn.Marked()) > 0 || c.events != nil {
 		return nil
 	}
@@ -260,7 +260,7 @@ func (x *served) Foresee() [][]byte {
 }
 
 // Done implements replica.Step.
-func (x *served) Done(t *replica.Txn) {
+func (x *forwarded) Done(t *replica.Txn) {
 	c, srv, pos := x.call, x.call.srv, t.Pos()
 	c.sendEvents(t)
 	t.Trim()
@@ -285,7 +285,7 @@ func (x *served) Done(t *replica.Txn) {
 }
 
 // runOnDatabase runs a command on all keys of a database. Its result is the reply.
-func (x *served) runOnDatabase() [][]byte {
+func (x *forwarded) runOnDatabase() [][]byte {
 	c := x.call
 	if err := c.srv.guarded(c.row.full, func() error {
 		c.row.run(c)
@@ -297,50 +297,50 @@ func (x *served) runOnDatabase() [][]byte {
 }
 
 // result returns what takeResult or exec.Ran reads. It begins with the places at which the command has added elements
-// for clients of its own node. So that node serves them before it replies, as one that stands alone does.
-func (x *served) result(added []place) [][]byte {
-	c, l := x.call, x.memory.result.reset()
-	l.put(len(added))
+// for clients of its own node. So that node serves them before it replies, as a standalone node does.
+func (x *forwarded) result(added []place) [][]byte {
+	c, msg := x.call, x.memory.result.reset()
+	msg.put(len(added))
 	for _, at := range added {
-		l.put(int(at.database), int(at.kind))
-		l.putWord([]byte(at.name))
+		msg.put(int(at.database), int(at.kind))
+		msg.putWord([]byte(at.name))
 	}
-	l.putWord(c.W.Bytes())
+	msg.putWord(c.W.Bytes())
 	if x.kind == forExec {
-		x.putExec(l)
-		return l.sealed()
+		x.putExec(msg)
+		return msg.encode()
 	}
 	c.srv.calledElsewhere(c.called)
-	l.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions))
+	msg.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions))
 	for _, v := range c.versions {
-		l.putNumber(v.version)
+		msg.putNumber(v.version)
 	}
-	if c.bundle != nil {
-		c.bundle.putResults(l, c.W.Len())
+	if c.batch != nil {
+		c.batch.putResults(msg, c.W.Len())
 	}
-	l.put(bit(x.waits != nil))
+	msg.put(bit(x.waits != nil))
 	if x.waits != nil {
-		l.put(int(x.waits.Kind), int(x.waits.Timeout), x.waits.First)
-		l.putWord([]byte(x.waits.Gone))
-		l.putWords(x.waits.Args)
+		msg.put(int(x.waits.Kind), int(x.waits.Timeout), x.waits.First)
+		msg.putWord([]byte(x.waits.Gone))
+		msg.putWords(x.waits.Args)
 	}
-	return l.sealed()
+	return msg.encode()
 }
 
-func (x *served) putExec(l *letter) {
+func (x *forwarded) putExec(msg *message) {
 	e, failure := &x.exec, ""
 	if ended, ok := e.panicked.(endedScript); ok {
 		failure = string(ended)
 	} else if e.panicked != nil {
 		failure = storeError(e.panicked)
 	}
-	l.put(bit(e.aborted), min(e.body, e.call.W.Len()), len(e.results))
-	l.putWord([]byte(failure))
+	msg.put(bit(e.aborted), min(e.body, e.call.W.Len()), len(e.results))
+	msg.putWord([]byte(failure))
 	for _, r := range e.results {
 		if e.panicked == nil {
 			e.call.srv.calledElsewhere(r.called)
 		}
-		l.put(r.end, bit(r.failed), int(r.hits), int(r.misses))
+		msg.put(r.end, bit(r.failed), int(r.hits), int(r.misses))
 	}
 }
 
