@@ -121,10 +121,10 @@ func rebalanceOf(
 			left = own.Left
 		}
 		b.Gaining = append(b.Gaining, id.String())
-		b.Slots = b.Slots + done
-		b.Of = b.Of + of
-		b.Records = b.Records + int64(p.Records)
-		b.Bytes = b.Bytes + int64(p.Bytes)
+		b.Slots += done
+		b.Of += of
+		b.Records += int64(p.Records)
+		b.Bytes += int64(p.Bytes)
 		if b.Left >= 0 { // they work side by side, so the last one counts
 			b.Left = max(b.Left, left)
 		}

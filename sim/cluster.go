@@ -253,11 +253,11 @@ func (c *cluster) settle() bool {
 		c.w.run(c.w.now + 500*time.Millisecond)
 		if c.unsettled() != "" {
 			quiet = 0
-		} else {
-			quiet++
-			if quiet == 3 {
-				return true
-			}
+			continue
+		}
+		quiet++
+		if quiet == 3 {
+			return true
 		}
 	}
 	c.w.fault("the cluster does not come to rest within %v: %s", settleTime, c.unsettled())

@@ -12,16 +12,16 @@ import (
 // disk is the part of a node that outlives its processes: its entries, and how to undo the
 // transactions that are not synced yet. A power loss undoes some of them, the last ones first.
 type disk struct {
-	slots  map[uint16][]stored // ordered by key in each slot; nothing depends on the order of the map
-	undo   [][]undone          // for each transaction that is not synced, in order
-	pos    engine.Position     // of the last transaction
-	synced engine.Position
-	keys   int64
-	bytes  int64
-	lost   int    // number of transactions that power losses have undone
-	whole  string // the content of repair.CompletenessFile, which is synced when it is written
-	marks  []byte
-	logs   file // the state of the logs
+	slots        map[uint16][]stored // ordered by key in each slot; nothing depends on the order of the map
+	undo         [][]undone          // for each transaction that is not synced, in order
+	pos          engine.Position     // of the last transaction
+	synced       engine.Position
+	keys         int64
+	bytes        int64
+	lost         int    // number of transactions that power losses have undone
+	completeness string // the content of repair.CompletenessFile, which is synced when it is written
+	marks        []byte
+	logs         file // the state of the logs
 }
 
 func newDisk() *disk { return &disk{slots: map[uint16][]stored{}} }
@@ -51,7 +51,8 @@ func (d *disk) wiped() *disk {
 
 // copied returns a backup of the disk.
 func (d *disk) copied() *disk {
-	c := &disk{slots: map[uint16][]stored{}, keys: d.keys, bytes: d.bytes, whole: d.whole, marks: d.marks, logs: d.logs}
+	c := &disk{slots: map[uint16][]stored{}, keys: d.keys, bytes: d.bytes,
+		completeness: d.completeness, marks: d.marks, logs: d.logs}
 	for slot, list := range d.slots {
 		c.slots[slot] = slices.Clone(list)
 	}

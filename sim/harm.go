@@ -12,13 +12,13 @@ import (
 // it lose their disks. So a disk is wiped, or loses what was not synced, only if all copies were
 // equal since the last such loss.
 type harm struct {
-	c     *cluster
-	until time.Duration
-	whole bool // all copies were equal since the last loss of data
-	done  map[string]int
-	away  int            // number of nodes that are down, stopped or cut off
-	lull  time.Duration  // when the pause of lullTime begins; 0 if there is none, or it has begun
-	kept  map[int]backup // the newest backup of each node
+	c      *cluster
+	until  time.Duration
+	intact bool // all copies were equal since the last loss of data
+	done   map[string]int
+	away   int            // number of nodes that are down, stopped or cut off
+	lull   time.Duration  // when the pause of lullTime begins; 0 if there is none, or it has begun
+	kept   map[int]backup // the newest backup of each node
 }
 
 // backup is a copy of a node's disk. It can be mistaken for the node's last state only if it is
@@ -35,7 +35,7 @@ const copyAge = quiet / 3
 const lullTime = 4 * quiet
 
 func newHarm(c *cluster) *harm {
-	return &harm{c: c, whole: true, done: map[string]int{}, kept: map[int]backup{}}
+	return &harm{c: c, intact: true, done: map[string]int{}, kept: map[int]backup{}}
 }
 
 func (h *harm) begin(until time.Duration) {
@@ -53,8 +53,8 @@ func (h *harm) begin(until time.Duration) {
 // look makes backups, and notes when all copies are equal again.
 func (h *harm) look() {
 	w := h.c.w
-	if !h.whole && h.away == 0 && h.c.unsettled() == "" {
-		h.whole = true
+	if !h.intact && h.away == 0 && h.c.unsettled() == "" {
+		h.intact = true
 		w.tell("all copies are equal")
 	}
 	for _, n := range h.c.nodes {
@@ -160,14 +160,14 @@ func (h *harm) kill(n *node, d time.Duration) {
 // power is a power loss. The last transactions that were not synced are lost.
 func (h *harm) power(n *node, d time.Duration) {
 	loses := h.c.o.Fsync != always
-	if !n.running() || loses && !h.whole || !h.takeAway() {
+	if !n.running() || loses && !h.intact || !h.takeAway() {
 		return
 	}
 	h.restart(n, d)
 	keep := h.c.w.chance.IntN(len(n.disk.undo) + 1)
 	h.note("power", "n%d loses its power for %v, and %d transactions", n.number, d, len(n.disk.undo)-keep)
 	if loses {
-		h.whole = false
+		h.intact = false
 	}
 	n.powered = false
 	n.boot++
@@ -176,7 +176,7 @@ func (h *harm) power(n *node, d time.Duration) {
 
 // wipe kills a node and wipes its data.
 func (h *harm) wipe(n *node, d time.Duration) {
-	if !n.running() || !h.whole {
+	if !n.running() || !h.intact {
 		return
 	}
 	if !h.takeAway() {
@@ -186,7 +186,7 @@ func (h *harm) wipe(n *node, d time.Duration) {
 		h.away++ // one more may be away: W nodes have each write, and only this one loses its disk
 	}
 	h.note("wipe", "n%d is killed for %v, and its disk is wiped: %d keys", n.number, d, n.disk.keys)
-	h.whole = false
+	h.intact = false
 	h.restart(n, d)
 	n.disk = n.disk.wiped()
 }
@@ -194,10 +194,10 @@ func (h *harm) wipe(n *node, d time.Duration) {
 // restore kills a node and replaces its disk with an old copy.
 func (h *harm) restore(n *node, d time.Duration) {
 	old, kept := h.kept[n.number]
-	if n.running() && h.whole && kept && h.c.w.now-old.at > copyAge && h.takeAway() {
+	if n.running() && h.intact && kept && h.c.w.now-old.at > copyAge && h.takeAway() {
 		h.note("restore", "n%d is killed for %v, and its disk is what it was at %.4f: %d keys",
 			n.number, d, old.at.Seconds(), old.disk.keys)
-		h.whole = false
+		h.intact = false
 		h.restart(n, d)
 		n.disk = old.disk.copied()
 	}

@@ -79,7 +79,7 @@ func (h *harm) leave(n *node) {
 // replaces the node, or the cluster forgets it.
 func (h *harm) die(n *node, replaced bool) {
 	d := h.c.w.between(50*time.Millisecond, time.Second)
-	if !n.running() || !h.whole {
+	if !n.running() || !h.intact {
 		return
 	}
 	var next *node
@@ -93,7 +93,7 @@ func (h *harm) die(n *node, replaced bool) {
 		return
 	}
 	h.note("die", "n%d dies with its disk", n.number)
-	h.whole = false
+	h.intact = false
 	n.die()
 	h.back(d, func() {
 		if next != nil {

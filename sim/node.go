@@ -67,9 +67,9 @@ const epoch = 1_700_000_000_000
 
 // How often a process does these things. The disk is synced only with fsync everysec.
 const (
-	syncEvery  = time.Second
-	sweepEvery = time.Second
-	wholeEvery = time.Second
+	syncEvery         = time.Second
+	sweepEvery        = time.Second
+	completenessEvery = time.Second
 )
 
 // start starts a process with the data on the disk, if the node is a member.
@@ -94,7 +94,7 @@ func (n *node) start() {
 	p.news = n.kept
 	p.setView(n.view(p.news))
 	p.replication.Adopt()
-	p.every(wholeEvery, p.keepWhole)
+	p.every(completenessEvery, p.noteCompleteness)
 	p.replication.Start()
 	p.every(lookEvery, p.lookAtLinks)
 	p.after(w.between(0, gossipEvery), p.gossips)
@@ -158,13 +158,13 @@ func (p *process) complete() bool {
 // intact reports whether the disk says that it has lost nothing.
 func (p *process) intact() bool {
 	n := p.node
-	return repair.IsComplete(n.disk.whole, strconv.Itoa(n.boot)) || n.o.Bugs.TailCounts
+	return repair.IsComplete(n.disk.completeness, strconv.Itoa(n.boot)) || n.o.Bugs.TailCounts
 }
 
-// keepWhole notes on the disk whether the node lacks data.
-func (p *process) keepWhole() {
+// noteCompleteness notes on the disk whether the node lacks data.
+func (p *process) noteCompleteness() {
 	n := p.node
-	n.disk.whole = repair.CompletenessLine(p.replication.Lost(), n.o.Fsync == always, strconv.Itoa(n.boot))
+	n.disk.completeness = repair.CompletenessLine(p.replication.Lost(), n.o.Fsync == always, strconv.Itoa(n.boot))
 }
 
 func (p *process) sync() {
@@ -255,7 +255,7 @@ func (p *process) end() {
 func (p *process) setView(v *replication.View) {
 	p.time.join(v)
 	p.replication.SetView(v)
-	p.keepWhole() // the node may lack slots that it has in the new view
+	p.noteCompleteness() // the node may lack slots that it has in the new view
 }
 
 // owns reports whether commands for a slot are routed to this process.

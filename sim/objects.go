@@ -285,7 +285,7 @@ func (o *operation) results() [][]byte {
 	return result
 }
 
-// Foresee implements exact.Foreseer.
+// Foresee implements exact.EarlyResult.
 func (o *operation) Foresee() [][]byte {
 	if o.verb == get || o.verb == set || o.verb == setex { // they may come to the log late
 		return nil

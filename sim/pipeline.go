@@ -45,10 +45,10 @@ func (p *pipeline) Part(i int) *coordinator.Call {
 	return x
 }
 
-// Prepare implements coordinator.Series.
+// Prepare implements coordinator.ExactBatch.
 func (p *pipeline) Prepare(i int) (*replica.Txn, replica.Step) { return p.ops[i].call().Txn, p.ops[i] }
 
-// Tried implements coordinator.Series.
+// Tried implements coordinator.ExactBatch.
 func (p *pipeline) Tried(int, bool) {}
 
 // Decide implements replica.Step.

@@ -67,8 +67,8 @@ func (c *cluster) playRounds() {
 			p.replaceOwner()
 		}
 		p.round(keys)
-		if !c.harm.whole && i%4 == 3 {
-			c.harm.whole = c.settle()
+		if !c.harm.intact && i%4 == 3 {
+			c.harm.intact = c.settle()
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (p *player) round(keys []string) {
 		case n.process == nil:
 		case k == 0 && p.Restarts && step < roundSteps/5:
 			p.restart(n, "is killed", n.disk)
-		case k == 1 && p.harm.whole:
+		case k == 1 && p.harm.intact:
 			p.lose(n)
 		case k == 2 && p.Copies && p.backup[n.number].disk == nil:
 			p.backup[n.number] = backup{n.disk.copied(), w.now}
@@ -174,10 +174,10 @@ func (p *player) lose(n *node) {
 	switch old := &p.backup[n.number]; {
 	case p.Copies && old.disk != nil && p.w.now-old.at > copyAge:
 		p.restart(n, "gets an old copy of its disk", old.disk)
-		*old, p.harm.whole = backup{}, false
+		*old, p.harm.intact = backup{}, false
 	case p.Wipes && p.w.one(2):
 		p.restart(n, "is wiped", n.disk.wiped())
-		p.harm.whole = false
+		p.harm.intact = false
 	}
 }
 

@@ -57,22 +57,18 @@ func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 		n = short
 	}
 	harm := map[string]int{}
-	ops := 0
-	ok := 0
-	lost := 0
-	reaped := int64(0)
-	shortened := int64(0)
-	undecided := 0
+	var ops, ok, lost, undecided int
+	var reaped, shortened int64
 	each(*first, n, of, func(o *Options, r *Result) bool {
 		undecided += r.Undecided
 		for what, n := range r.Harm {
 			harm[what] += n
 		}
-		ops = ops + r.Ops
-		ok = ok + r.OK
-		lost = lost + r.Lost
-		reaped = reaped + r.Reaped
-		shortened = shortened + r.Shortened
+		ops += r.Ops
+		ok += r.OK
+		lost += r.Lost
+		reaped += r.Reaped
+		shortened += r.Shortened
 		if len(r.Faults) > 0 {
 			report(t, o, r)
 		}

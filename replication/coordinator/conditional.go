@@ -15,7 +15,7 @@ import (
 // maxTries is how often a conditional command reads and decides: with the pauses between, for half a second or so.
 const maxTries = 30
 
-// conditional is a command whose outcome depends on what is there. It has its keys' turn on this node until it has
+// conditional is a command whose outcome depends on what is there. It keeps its keys acquired on this node until it has
 // ended. Replicas notice writes of other nodes: they reject a record that does not cover theirs.
 type conditional struct {
 	operation
@@ -38,7 +38,7 @@ func (d *conditional) run() error {
 		if err != nil || len(d.records) == 0 {
 			return err
 		}
-		d.c.turns.decides(d.ticket, true)
+		d.c.queues.decides(d.ticket, true)
 		retry, err := d.overtaken(&r)
 		if err == nil && !retry {
 			retry, err = d.send()
@@ -46,7 +46,7 @@ func (d *conditional) run() error {
 		if !retry {
 			return err
 		}
-		d.c.turns.decides(d.ticket, false)
+		d.c.queues.decides(d.ticket, false)
 		if tries == maxTries {
 			d.c.failed(quorum.Retry)
 			return errGaveUp
@@ -132,7 +132,7 @@ func (d *conditional) send() (retry bool, err error) {
 		// have them, the same records are sent again: those replicas accept them, and so do all that hold nothing else.
 		// That is so even if this node does not own the slot any more, because the command could take effect twice if
 		// another node decided it again.
-		d.c.turns.decides(d.ticket, false) // other nodes need not wait as long
+		d.c.queues.decides(d.ticket, false) // other nodes need not wait as long
 		next, err := d.reroute(d.newer, v != quorum.NoQuorum)
 		switch {
 		case err != nil && v == quorum.NoQuorum:
@@ -144,7 +144,7 @@ func (d *conditional) send() (retry bool, err error) {
 		if v != quorum.NoQuorum {
 			return true, nil
 		}
-		d.c.turns.decides(d.ticket, true)
+		d.c.queues.decides(d.ticket, true)
 	}
 }
 

@@ -39,7 +39,7 @@ func (c *Coordinator) readOne(k engine.Key, q Quorum, plain bool, f func(_ resul
 		return
 	}
 	k.Name = bytes.Clone(k.Name)
-	r.readInTurn([]engine.Key{k}, c.milli(), func(r result, err error) {
+	r.readAfterWrites([]engine.Key{k}, c.milli(), func(r result, err error) {
 		var logged record.Value
 		if r.logged {
 			r, logged, err = r.withLogged()

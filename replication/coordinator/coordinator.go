@@ -79,7 +79,7 @@ type Coordinator struct {
 	status     *replica.Status
 	clock      *record.Clock
 	members    atomic.Pointer[Members]
-	turns      turns
+	queues     keyQueues
 	waiters    struct {
 		sync.Mutex
 		list list.List // of waiter, in the order in which they came
@@ -87,7 +87,7 @@ type Coordinator struct {
 	locals      sync.Pool // *local
 	quickReads  sync.Pool // *quickRead
 	quickWrites sync.Pool // *quickWrite
-	series      sync.Pool // *series
+	batches     sync.Pool // *exactBatch
 	counts      figures[atomic.Int64]
 	running     sync.WaitGroup // operations under way
 }
@@ -95,8 +95,8 @@ type Coordinator struct {
 // New returns a Coordinator. Until the first call of SetMembers, it answers CLUSTERDOWN.
 func New(o Options) *Coordinator {
 	c := &Coordinator{o: o, maxFetched: MaxFetched, store: o.Store, status: o.Store.Status(), clock: o.Store.Clock()}
-	c.turns.status = c.status
-	c.turns.later = c.run
+	c.queues.status = c.status
+	c.queues.later = c.run
 	return c
 }
 
@@ -117,8 +117,9 @@ type Call struct {
 	// Overwrite says that the step does not depend on the old values, not even on whether there are any (SET without
 	// options, MSET).
 	Overwrite bool
-	// Parts is nil, unless the call stands for commands of one key each: plain reads, or overwrites, or a Series. These
-	// keys may be in any slots. The commands that need nothing unusual end with this call, which has no error of its own.
+	// Parts is nil, unless the call stands for commands of one key each: plain reads, or overwrites, or an ExactBatch.
+	// These keys may be in any slots. The commands that need nothing unusual end with this call, which has no error of
+	// its own.
 	Parts   Parts
 	Written *Written // counts the copies of what is written; may be nil
 	// Found is the result of a read of one key. Known is the result of another read with the same quorum, which began
@@ -127,8 +128,8 @@ type Call struct {
 	// Waited is a result, too. It says that a read could not have this node's records at once.
 	Waited bool
 
-	// Collections says that the step is one on collections. Looks says that it must go the way of the commands that look
-	// before they write, even if it only reads.
+	// Collections says that the step is one on collections. Looks says that it must go the way of read-modify-write
+	// commands, even if it only reads.
 	Collections, Looks bool
 	Separate           bool    // see exact.Job
 	Command            Command // for another node, which may have to run it in place of the step

@@ -15,7 +15,7 @@ type figures[T any] struct {
 	Fallbacks                   T // writes that went to a fallback
 	SiblingsMade                T // writes that left more than one value
 	SiblingsDropped             T // values that the limit of siblings removed
-	Waiting                     T // calls that wait for the turn of their keys now
+	Waiting                     T // calls that wait to acquire their keys now
 	UnderWay                    T // operations under way now
 }
 
@@ -28,7 +28,7 @@ func (c *Coordinator) Counters() Counters {
 		Repairs: n.Repairs.Load(), Reissues: n.Reissues.Load(), Retries: n.Retries.Load(),
 		Fallbacks: n.Fallbacks.Load(), Restarts: n.Restarts.Load(),
 		SiblingsMade: n.SiblingsMade.Load(), SiblingsDropped: n.SiblingsDropped.Load(),
-		Waiting: c.turns.waiting.Load(), UnderWay: n.UnderWay.Load(),
+		Waiting: c.queues.waiting.Load(), UnderWay: n.UnderWay.Load(),
 	}
 }
 

@@ -9,12 +9,12 @@
 // GETs and SETs need no task: quickRead and quickWrite run on the goroutine that starts them, and on those that bring
 // the replies. They also take the GETs or SETs of a pipeline together (quick.go).
 //
-// Logs. Commands that look before they write, and all commands on keys that are in the log of their slot, are passed to
+// Logs. Read-modify-write commands, and all commands on keys that are in the log of their slot, are passed to
 // package exact (logged.go). conditional is for clusters that do not use the logs yet.
 //
-// Turns. Writes of one key take effect in the order in which they were started (turns.go). An overwrite has its keys'
-// turn until it is stored here and sent, a conditional command until it has ended. A read waits for the writes before
-// it.
+// Order. Writes of one key take effect in the order in which they were started, because each must acquire its keys
+// (key_queues.go). An overwrite releases them when it is stored here and sent, and a conditional command when it has
+// ended. A read waits for the writes before it.
 //
 // Rings. Each request names the decision by which its replica was chosen. A replica that knows a newer one rejects the
 // request, and so does this node's own (replica.RingGate). The operation then waits until this node uses the newer ring,
@@ -32,5 +32,5 @@
 //     up undecided.
 //   - A later write of a key never arrives at another node before an earlier one.
 //   - Peers get memory that belongs to the operation. The caller may use a Txn again when its step's Done was called.
-//   - At most maxWaiting calls wait for turns. Every operation ends, because every call of Peers does.
+//   - At most maxWaiting calls wait for their keys. Every operation ends, because every call of Peers does.
 package coordinator

@@ -14,7 +14,7 @@ import (
 	"github.com/rldb/rldb/replication/task"
 )
 
-// Commands that look before they write go through the log of their slot (package exact), and so do all commands on keys
+// Read-modify-write commands go through the log of their slot (package exact), and so do all commands on keys
 // that are there already. Plain reads and writes find that out on their way: each replica says whether it has the key
 // in its log. A read then starts again in the log. A write that has reached replicas is completed as a plain one, and
 // then has the leader take its value into the log.

@@ -16,7 +16,7 @@ type operation struct {
 	origin int64 // of the command's transaction
 	route
 	copies
-	ticket  *ticket         // of the keys' turn; nil: the operation does not have it
+	ticket  *ticket         // nil: the operation has not acquired its keys
 	keys    []engine.Key    // their memory must not change
 	records []Entry         // to be stored
 	since   time.Duration   // when the oldest record was read on which they are based, on the clock of ages
@@ -38,24 +38,24 @@ type writeReply struct {
 // runIn has the operation use the tasks of the one that carries it out.
 func (o *operation) runIn(t task.Tasks) { o.tasks, o.calls = t, task.NewCalls[*writeReply](t) }
 
-// start carries out a command when its keys have their turn. run returns as soon as the outcome is known.
+// start carries out a command when it has acquired its keys. run returns as soon as the outcome is known.
 func (o *operation) start(x *Call, run func() error) {
 	o.c.begin()
 	o.copies.written, o.copies.number = x.Written, x.enter()
 	o.ticket = new(ticket)
-	if !o.c.turns.take(o.ticket, o.keys, func() { o.carryOut(x, run) }) {
+	if !o.c.queues.acquire(o.ticket, o.keys, func() { o.carryOut(x, run) }) {
 		o.answer(x, errWaiting)
 		o.c.end()
 	}
 }
 
-// carryOut carries out a command that has the turn, or does not need it.
+// carryOut carries out a command that has acquired its keys, or need not.
 func (o *operation) carryOut(x *Call, run func() error) {
 	o.origin = x.Txn.Origin
 	o.c.o.Tasks.Inline(func(t task.Tasks) {
 		o.runIn(t)
 		o.answer(x, run())
-		o.endTurn()
+		o.release()
 		o.countRest()
 		o.c.end()
 	})
@@ -67,25 +67,25 @@ func (o *operation) answer(x *Call, err error) {
 	}
 	o.copies.answer(len(o.records) > 0, o.elsewhere(), o.pos)
 	if err == errLogged {
-		o.c.startLogged(x) // in the keys' turn, so that later writes follow
+		o.c.startLogged(x) // before the keys are released, so that later writes follow
 		return
 	}
 	x.Txn.Finish(err, o.pos, len(o.records))
 }
 
-// takeTurn waits for the turn of some keys. It returns false if too many calls wait already.
-func (o *operation) takeTurn(keys []engine.Key) bool {
-	t, turn := new(ticket), o.tasks.NewSignal()
-	if !o.c.turns.take(t, keys, turn.Set) {
+// acquire waits until the operation has acquired some keys. It returns false if too many calls wait already.
+func (o *operation) acquire(keys []engine.Key) bool {
+	t, acquired := new(ticket), o.tasks.NewSignal()
+	if !o.c.queues.acquire(t, keys, acquired.Set) {
 		return false
 	}
 	o.ticket = t
-	return turn.Wait(context.Background(), -1)
+	return acquired.Wait(context.Background(), -1)
 }
 
-func (o *operation) endTurn() {
+func (o *operation) release() {
 	if o.ticket != nil {
-		o.c.turns.give(o.ticket)
+		o.c.queues.release(o.ticket)
 		o.ticket = nil
 	}
 }

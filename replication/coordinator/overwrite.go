@@ -14,10 +14,10 @@ import (
 // overwrite is a plain write: its outcome does not depend on the old values. It is made over what this node holds, or
 // over what a quorum read has found:
 //
-//	in the keys' turn: store the records here, send them to all replicas
+//	with the keys acquired: store the records here, send them to all replicas
 //	until W replicas hold them, and nothing greater:
 //		take a reply
-//		if too many replicas hold greater dots: in the keys' turn, reissue the records with a greater dot, send them
+//		if too many replicas hold greater dots: acquire the keys, reissue the records with a greater dot, send them
 //		if replicas use a newer ring: wait for it, send the records to its replicas
 //
 // Only the first of these steps may fail with an error which says that nothing was written.
@@ -61,13 +61,13 @@ func newOverwrite(r route, keys []engine.Key, decide func(old []found) ([]change
 }
 
 // run carries out the write, and returns as soon as the outcome is known. If the records are not stored yet, the write
-// must have its keys' turn.
+// must have acquired its keys.
 func (w *overwrite) run() error {
 	var sends []quorum.Effect
-	var err error
 	if w.stored {
 		sends = w.chooseTargets()
 	} else {
+		var err error
 		sends, err = w.store()
 		if err != nil || len(w.records) == 0 {
 			return err
@@ -80,16 +80,16 @@ func (w *overwrite) run() error {
 	return w.sync()
 }
 
-// runAlone carries out a write that is not the last step of a command: it waits for the keys' turn, and counts the
+// runAlone carries out a write that is not the last step of a command: it acquires the keys, and counts the
 // write.
 func (w *overwrite) runAlone(written *Written) error {
 	w.c.counts.Writes.Add(1)
 	w.runIn(w.tasks)
 	w.copies.enter(written)
 	err := error(errWaiting)
-	if w.takeTurn(w.keys) {
+	if w.acquire(w.keys) {
 		err = w.run()
-		w.endTurn()
+		w.release()
 	}
 	w.copies.answer(err == nil && len(w.records) > 0, w.elsewhere(), w.pos)
 	return err
@@ -197,11 +197,11 @@ func (w *overwrite) complete(effects []quorum.Effect) error {
 			}
 		}
 		if w.replaced == len(w.records) { // if they were sent, the later write could not be reissued any more
-			w.endTurn()
+			w.release()
 			return w.settle(w.W)
 		}
 		effects = w.sendAll(effects)
-		w.endTurn() // only now, so that a later write of the keys does not arrive before this one
+		w.release() // only now, so that a later write of the keys does not arrive before this one
 		if len(effects) > 0 {
 			continue
 		}

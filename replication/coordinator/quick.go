@@ -14,7 +14,7 @@ import (
 // MaxParts is the number of Parts that a Call can have.
 const MaxParts = 32
 
-// Parts are the commands of a Call. Unless they are a Series, command i has key i of the transaction.
+// Parts are the commands of a Call. Unless they are an ExactBatch, command i has key i of the transaction.
 type Parts interface {
 	// Len returns their number.
 	Len() int
@@ -38,7 +38,7 @@ func (x *Call) part(i int) *Call {
 // startParts starts a call that has parts.
 func (c *Coordinator) startParts(x *Call) {
 	if x.Txn.Writes() && !x.Overwrite {
-		c.startSeries(x, x.Parts.(Series))
+		c.startExactBatch(x, x.Parts.(ExactBatch))
 		return
 	}
 	r, err := c.routeOf(x.Txn.KeyAt(0).Slot, x.Quorum, true)

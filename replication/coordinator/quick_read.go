@@ -25,7 +25,7 @@ type quickRead struct {
 	nothing  keySet                    // keys without a record
 	logged   keySet                    // keys that this node has in its log
 	unusual  atomic.Uint32             // the keySet that needs the general read
-	left     atomic.Int32              // replies to come, and this node's own part
+	left     atomic.Int32              // replies to come, and 1 for this node's own read
 	hashes   [MaxParts]uint64
 }
 
@@ -50,7 +50,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	var queued keySet
 	for i := range t.Len() {
 		q.records.Key(t.KeyAt(i))
-		if c.turns.queued(t.KeyAt(i)) {
+		if c.queues.queued(t.KeyAt(i)) {
 			queued |= 1 << i
 		}
 	}
@@ -117,7 +117,7 @@ func (q *quickRead) Done(r *replica.Records) {
 	for n := range q.contacts {
 		q.ask(n)
 	}
-	q.partDone()
+	q.countDown()
 }
 
 // need returns how many other owners must hold the same record of key i. If there is none, W owners need not hold it.
@@ -183,11 +183,11 @@ func (q *quickRead) replied(n int, a *HashAnswer, err error) {
 		}
 	}
 	q.giveUp(keys)
-	q.partDone()
+	q.countDown()
 }
 
-// partDone ends the read after its last part. q may be in use again then.
-func (q *quickRead) partDone() {
+// countDown counts a reply or this node's own read, and ends the read after the last one. q may be in use again then.
+func (q *quickRead) countDown() {
 	if q.left.Add(-1) > 0 {
 		return
 	}

@@ -13,25 +13,25 @@ import (
 
 // quickWrite writes keys in the usual case: all owners are reachable, the values are small, and W owners hold nothing
 // greater. It makes the records, stores them here and sends them as an overwrite does. In any other case an overwrite
-// takes its place for a key: in the same turn, if nothing is stored yet; otherwise when all owners have replied, with the
-// same record, as if it started over by a newer ring.
+// takes its place for a key: without releasing it, if nothing is stored yet; otherwise when all owners have replied,
+// with the same record, as if it started over by a newer ring.
 type quickWrite struct {
 	route
-	x       *Call
-	parts   Parts // of x, which may be in use again before this write ends
-	written *Written
-	number  uint64 // of the write, for written
-	records replica.Records
-	pass    replica.Pass
-	since   time.Duration // see WriteRequest
-	turn    func()        // begin
+	x          *Call
+	parts      Parts // of x, which may be in use again before this write ends
+	written    *Written
+	number     uint64 // of the write, for written
+	records    replica.Records
+	pass       replica.Pass
+	since      time.Duration // see WriteRequest
+	onAcquired func()        // begin
 
-	keys   []quickKey
-	turns  keySet // whose turn it has
-	logged keySet // that must go to the log
-	made   keySet // whose records are made, because they need nothing unusual
-	unsure bool   // see WriteAnswer
-	spent  bool   // an overwrite has one of its tickets, so it cannot be used again
+	keys     []quickKey
+	acquired keySet // the keys that it has acquired
+	logged   keySet // that must go to the log
+	made     keySet // whose records are made, because they need nothing unusual
+	unsure   bool   // see WriteAnswer
+	spent    bool   // an overwrite has one of its tickets, so it cannot be used again
 
 	contacts contacts
 	replies  []func(WriteAnswer, error) // for each contact; they are allocated once
@@ -39,7 +39,7 @@ type quickWrite struct {
 
 	mu struct {
 		sync.Mutex
-		left     int    // parts to come: the replies, and this node's own part
+		left     int    // replies to come, and 1 for this node's own work
 		open     keySet // fewer than W replicas hold these records, and nothing greater
 		copies   int    // the number of other owners that hold each record, as written knows it
 		sent     bool   // to all others
@@ -73,17 +73,17 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 	q, _ := c.quickWrites.Get().(*quickWrite)
 	if q == nil {
 		q = new(quickWrite)
-		q.turn = q.begin
+		q.onAcquired = q.begin
 	}
-	q.route, q.contacts, q.turns = r, q.contacts[:0], 0
+	q.route, q.contacts, q.acquired = r, q.contacts[:0], 0
 	q.keys = slices.Grow(q.keys[:0], t.Len())[:t.Len()]
 	for i := range q.keys {
 		q.keys[i].key[0] = t.KeyAt(i)
-		if q.address(i) && (x.Parts == nil || c.turns.try(&q.keys[i].ticket, q.keys[i].key[:])) {
-			q.turns |= 1 << i
+		if q.address(i) && (x.Parts == nil || c.queues.tryAcquire(&q.keys[i].ticket, q.keys[i].key[:])) {
+			q.acquired |= 1 << i
 		}
 	}
-	if q.turns == 0 {
+	if q.acquired == 0 {
 		q.recycle()
 		return false
 	}
@@ -91,11 +91,11 @@ func (c *Coordinator) startQuickWrite(x *Call, r route) bool {
 	q.parts = x.Parts
 	q.written = x.Written
 	q.number = x.enter()
-	c.counts.Writes.Add(int64(q.turns.len()))
+	c.counts.Writes.Add(int64(q.acquired.len()))
 	c.begin()
 	if x.Parts != nil {
 		q.begin()
-	} else if !c.turns.take(&q.keys[0].ticket, q.keys[0].key[:], q.turn) {
+	} else if !c.queues.acquire(&q.keys[0].ticket, q.keys[0].key[:], q.onAcquired) {
 		q.written.leave()
 		t.Finish(errWaiting, 0, 0)
 		c.end()
@@ -114,7 +114,7 @@ func (q *quickWrite) address(i int) bool {
 	return ok
 }
 
-// begin stores the records here, in the keys' turn.
+// begin stores the records here. The keys are acquired.
 func (q *quickWrite) begin() {
 	q.made, q.logged = 0, 0
 	q.records.Reset(q.c.store, replica.Write, q)
@@ -124,7 +124,7 @@ func (q *quickWrite) begin() {
 			q.logged |= 1 << i
 		}
 	}
-	ok := q.turns&^q.logged != 0
+	ok := q.acquired&^q.logged != 0
 	if ok {
 		q.pass, ok = q.c.store.RingGate().Enter(q.ring)
 	}
@@ -143,7 +143,7 @@ func (q *quickWrite) begin() {
 
 // Decide implements replica.RecordStep.
 func (q *quickWrite) Decide(r *replica.Records) {
-	t, plain := q.x.Txn, q.turns&^q.logged
+	t, plain := q.x.Txn, q.acquired&^q.logged
 	for i := range plain.each {
 		old, err := r.Versioned(i)
 		if r.Logged(i) {
@@ -186,7 +186,7 @@ func (q *quickWrite) Done(r *replica.Records) {
 	q.send()
 }
 
-// send sends the records before the next writes of the keys get their turn, so that these arrive first. It passes the
+// send sends the records before it releases the keys, so that they arrive before later writes. It passes the
 // other keys on.
 func (q *quickWrite) send() {
 	m := &q.mu
@@ -226,9 +226,9 @@ func (q *quickWrite) send() {
 		q.answer()
 	}
 	for i := range q.made.each {
-		q.c.turns.give(&q.keys[i].ticket)
+		q.c.queues.release(&q.keys[i].ticket)
 	}
-	q.partDone()
+	q.countDown()
 }
 
 // sendTo sends contact n its records, if it has any.
@@ -276,7 +276,7 @@ func (q *quickWrite) reply(n int, a *WriteAnswer, err error) {
 	if met {
 		q.answer()
 	}
-	q.partDone()
+	q.countDown()
 }
 
 // count counts the answer of another owner that holds the record.
@@ -326,8 +326,8 @@ func (q *quickWrite) answer() {
 	q.x.Txn.Finish(nil, q.records.Pos(), q.made.len())
 }
 
-// partDone ends one part. After the last one q may be in use again.
-func (q *quickWrite) partDone() {
+// countDown counts a reply or this node's own work. After the last one q may be in use again.
+func (q *quickWrite) countDown() {
 	m := &q.mu
 	m.Lock()
 	m.left--
@@ -375,18 +375,18 @@ func (q *quickWrite) recycle() {
 	c.quickWrites.Put(q)
 }
 
-// passOn gives key i, of which nothing is stored, to the log or to an overwrite. That keeps the turn that this write has.
+// passOn gives key i, of which nothing is stored, to the log or to an overwrite. An overwrite keeps the key acquired.
 func (q *quickWrite) passOn(i int) {
 	x, k := q.x.part(i), &q.keys[i]
 	switch {
-	case !q.turns.has(i):
+	case !q.acquired.has(i):
 		q.c.Start(x)
 	case q.logged.has(i):
 		if q.parts == nil {
 			q.written.leave()
 		}
 		q.c.startLogged(x)
-		q.c.turns.give(&k.ticket)
+		q.c.queues.release(&k.ticket)
 	default:
 		x.Txn.TouchNow()
 		w := q.overwrite(x)

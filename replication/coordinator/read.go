@@ -211,10 +211,8 @@ func (r *reading) keysOf(b *batch) []engine.Key {
 
 // fetch fetches records. If the logs are in use, it asks afterwards whether the keys have been moved there meanwhile.
 func (r *reading) fetch(b *batch, done func(*readReply)) {
-	peers := r.c.o.Peers
-	keys := r.keysOf(b)
-	ring := r.ring
-	log := r.c.o.Log
+	peers, log := r.c.o.Peers, r.c.o.Log
+	keys, ring := r.keysOf(b), r.ring
 	peers.Fetch(b.node, ring, keys, func(ws []record.Versioned, err error) {
 		reply := &readReply{batch: b, records: ws, length: len(ws), err: err}
 		if err != nil || log == nil || !log.On() {
@@ -360,7 +358,7 @@ func (c *Coordinator) startGeneralRead(x *Call, r route) {
 	x.Txn.TouchNow()
 	now := x.Txn.Now()
 	witnessed, weak := r.needsWitnesses(x), r.weak()
-	r.readInTurn(ownKeys(x.Txn), now, func(r result, err error) {
+	r.readAfterWrites(ownKeys(x.Txn), now, func(r result, err error) {
 		switch {
 		case r.logged && !x.beside:
 			err = errLogged
@@ -391,9 +389,9 @@ func (c *Coordinator) startGeneralRead(x *Call, r route) {
 	})
 }
 
-// readInTurn reads keys after the earlier writes of them, and calls f in the task that has read them.
-func (r route) readInTurn(keys []engine.Key, now int64, f func(result, error)) {
-	if !r.c.turns.behind(keys, func() {
+// readAfterWrites reads keys after the earlier writes of them, and calls f in the task that has read them.
+func (r route) readAfterWrites(keys []engine.Key, now int64, f func(result, error)) {
+	if !r.c.queues.behind(keys, func() {
 		r.c.runInline(func(t task.Tasks) {
 			r.tasks = t
 			f(r.read(keys, now))

@@ -13,14 +13,14 @@ import (
 )
 
 // reissue gives the records a greater dot than everything that this node holds and that replies have reported, and
-// returns to which replicas to send them. It takes the keys' turn for this, because a conditional command that has the
-// turn may be about to store its outcome.
+// returns to which replicas to send them. It acquires the keys for this, because a conditional command that has
+// acquired them may be about to store its outcome.
 func (w *overwrite) reissue(sends []quorum.Effect) ([]quorum.Effect, error) {
 	w.c.counts.Reissues.Add(1)
 	w.dirty = nil
 	w.copies.again()
 	keys := keysOf(w.records)
-	if !w.takeTurn(keys) {
+	if !w.acquire(keys) {
 		return nil, w.unmet(0)
 	}
 	pass, ok := w.c.store.RingGate().Enter(w.ring)
@@ -131,8 +131,8 @@ func (y *change) replacedBy(w *record.Versioned) bool {
 // write is complete:
 //
 //   - Too many replicas reported greater dots. Perhaps a later write of this node only arrived there first.
-//   - A later write of this node replaced this one before it could be reissued. The later write has to be reissued, in
-//     its own turn, before it takes precedence over what this one has met.
+//   - A later write of this node replaced this one before it could be reissued. The later write has to be reissued
+//     itself before it takes precedence over what this one has met.
 //
 // settle asks a quorum for the current records. If these hold something greater that was not complete when this write
 // began, this write came before it, and is complete. That is so if more than N−W owners lacked the greater write when

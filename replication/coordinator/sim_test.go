@@ -142,8 +142,8 @@ func (s *sim) close() {
 		} else {
 			x.c.Close()
 		}
-		for i := range x.c.turns.shards {
-			if m := &x.c.turns.shards[i].mu; len(m.keys) != 0 || len(m.ready) != 0 || m.draining {
+		for i := range x.c.queues.shards {
+			if m := &x.c.queues.shards[i].mu; len(m.keys) != 0 || len(m.ready) != 0 || m.draining {
 				s.t.Errorf("node %d: a key's queue was left behind", x.i)
 			}
 		}

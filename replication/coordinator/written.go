@@ -100,7 +100,7 @@ func (w *Written) Notify(n int, f func()) (cancel func()) {
 		}
 	})
 	if last.log != nil {
-		last.log.Level(last.slot, func(others int, _ error) {
+		last.log.CatchUp(last.slot, func(others int, _ error) {
 			w.change(func() {
 				if a := &w.mu.last; a.number == last.number {
 					a.others, a.pending = max(a.others, others), 0

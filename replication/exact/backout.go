@@ -10,7 +10,7 @@ import (
 	"github.com/rldb/rldb/replication/task"
 )
 
-// A copy in several parts replaces entries in place, so the follower cannot lead until the last part. If the leader loses
+// A copy in several pieces replaces entries in place, so the follower cannot lead until the last one. If the leader loses
 // its disk before that, the follower may be the only owner that had some acknowledged writes. So it saves the entries
 // that it replaces. It takes the copy back when it meets a candidate with an older version than its own was.
 
@@ -26,7 +26,7 @@ const (
 // savedAtOnce is the number of entries that are read together to be saved. Each may have 16 MB.
 const savedAtOnce = 8
 
-// saveReplaced saves the entries that some changes of a copy will replace. The caller must have the turn.
+// saveReplaced saves the entries that some changes of a copy will replace. The caller must have acquired the slot.
 func (s *slot) saveReplaced(t task.Tasks, from slotlog.State, changes []byte) error {
 	s.mu.Lock()
 	saves := s.backout != noBackout
@@ -53,7 +53,7 @@ func (s *slot) saveReplaced(t task.Tasks, from slotlog.State, changes []byte) er
 	return nil
 }
 
-// save pushes the present entries that some changes name onto the stack, about partBytes at a time.
+// save pushes the present entries that some changes name onto the stack, about pieceBytes at a time.
 func (s *slot) save(t task.Tasks, version slotlog.Version, changes []byte) error {
 	var keys []engine.Key
 	r := slotlog.NewReader(changes)
@@ -77,7 +77,7 @@ func (s *slot) save(t task.Tasks, version slotlog.Version, changes []byte) error
 			return err
 		}
 		b.Changes = append(b.Changes, old...)
-		if len(keys) > 0 && len(b.Changes) < partBytes {
+		if len(keys) > 0 && len(b.Changes) < pieceBytes {
 			continue
 		}
 		err = awaitErr(t, func(done func(error)) { s.l.logged.PushBackout(s.n, b, done) })
@@ -89,7 +89,7 @@ func (s *slot) save(t task.Tasks, version slotlog.Version, changes []byte) error
 	return nil
 }
 
-// discardSaved empties the stack. The caller must have the turn.
+// discardSaved empties the stack. The caller must have acquired the slot.
 func (s *slot) discardSaved(t task.Tasks) error {
 	s.mu.Lock()
 	s.backout = noBackout
@@ -118,7 +118,7 @@ func (s *slot) readSaved(t task.Tasks, position int64) (replica.Backout, error) 
 	return await(t, func(done func(replica.Backout, error)) { s.l.logged.ReadBackout(s.n, position, done) })
 }
 
-// loadBackout finds out whether the stack belongs to a state that was just loaded. The caller must have the turn.
+// loadBackout finds out whether the stack belongs to a state that was just loaded. The caller must have acquired the slot.
 func (s *slot) loadBackout(t task.Tasks, state slotlog.State) error {
 	if s.l.logged.Backouts(s.n) == 0 {
 		return nil
@@ -143,8 +143,8 @@ func (s *slot) discardLater() {
 	}
 	s.backout = noBackout
 	s.l.goTask(func(t task.Tasks) {
-		s.takeTurn(t)
-		defer s.endTurn()
+		s.acquire(t)
+		defer s.release()
 		s.mu.Lock()
 		unused := s.backout == noBackout
 		s.mu.Unlock()
@@ -168,11 +168,11 @@ func (s *slot) backsOutFor(version slotlog.Version) bool {
 	return true
 }
 
-// backOut is the task that takes a copy back. It takes the turn for one entry of the stack at a time, and ends if
+// backOut is the task that takes a copy back. It acquires the slot for one entry of the stack at a time, and ends if
 // another copy begins.
 func (s *slot) backOut(t task.Tasks) {
 	for more := true; more; {
-		s.takeTurn(t)
+		s.acquire(t)
 		var err error
 		more, err = s.backOutStep(t)
 		if err != nil {
@@ -184,11 +184,11 @@ func (s *slot) backOut(t task.Tasks) {
 		if isDamage(err) {
 			_ = s.discardSaved(t) // the slot stays incomplete, and no longer blocks elections
 		}
-		s.endTurn()
+		s.release()
 	}
 }
 
-// backOutStep applies the top entry of the stack, and removes it. The caller must have the turn.
+// backOutStep applies the top entry of the stack, and removes it. The caller must have acquired the slot.
 func (s *slot) backOutStep(t task.Tasks) (more bool, err error) {
 	s.mu.Lock()
 	from := s.state
@@ -223,7 +223,7 @@ func (s *slot) backOutStep(t task.Tasks) (more bool, err error) {
 }
 
 // endBackout empties the stack before the slot is dropped, because it does not record what that removes. If the entries
-// are to be kept, it takes an unfinished copy back first. The caller must have the turn.
+// are to be kept, it takes an unfinished copy back first. The caller must have acquired the slot.
 func (s *slot) endBackout(t task.Tasks, keep bool) (err error) {
 	s.mu.Lock()
 	more := keep && s.state.Incomplete && s.backout != noBackout

@@ -17,8 +17,8 @@ func TestDropOfHalfACopy(t *testing.T) {
 			l := startAlone(t, nil)
 			synctest.Wait()
 			s, tasks, space := l.slot(0), l.o.Tasks, replica.SpaceOf(0)
-			s.takeTurn(tasks)
-			defer s.endTurn()
+			s.acquire(tasks)
+			defer s.release()
 			must := func(err error) {
 				t.Helper()
 				if err != nil {
@@ -31,11 +31,11 @@ func TestDropOfHalfACopy(t *testing.T) {
 			state := slotlog.State{Version: slotlog.Version{Term: 5, N: 1}, Promised: 5}
 			_, err := s.apply(tasks, put("old"), slotlog.State{}, state)
 			must(err)
-			for _, part := range [][]byte{put("new"), slotlog.AppendRemoval(nil, space, []byte("old"))} {
+			for _, piece := range [][]byte{put("new"), slotlog.AppendRemoval(nil, space, []byte("old"))} {
 				from := state
 				state.Incomplete = true
-				must(s.saveReplaced(tasks, from, part))
-				_, err = s.apply(tasks, part, from, state)
+				must(s.saveReplaced(tasks, from, piece))
+				_, err = s.apply(tasks, piece, from, state)
 				must(err)
 			}
 			s.change(func() { s.state = state })

@@ -46,7 +46,7 @@ func (l *Log) Discover(slots []uint16) error {
 	}
 	slices.Sort(missed)
 	return task.Each(l.ctx, t, surveyWorkers, slices.Compact(missed), func(_ context.Context, n uint16) error {
-		_, err := await(t, func(done func(int, error)) { l.Level(n, done) })
+		_, err := await(t, func(done func(int, error)) { l.CatchUp(n, done) })
 		return err
 	})
 }

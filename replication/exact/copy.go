@@ -15,14 +15,15 @@ import (
 
 // A follower that has missed writes gets them again if the leader still has them. Otherwise the two compare their
 // entries, range by range, and the leader sends those that differ. The slot stays in use meanwhile: the leader notes
-// which entries it changes, and sends those too. The last ones go with the leader's version, in its turn.
+// which entries it changes, and sends those too. The last ones go with the leader's version, while the copy has
+// acquired the slot.
 
 const (
 	maxCopies     = 16  // at the same time, apart from those that a job waits for
 	rangeEntries  = 256 // of a range that is compared
 	rangesAtOnce  = 8
-	partBytes     = 1 << 20 // of the entries in one request, unless it has only one
-	partEntries   = 512
+	pieceBytes    = 1 << 20 // of the entries in one request, unless it has only one
+	pieceEntries  = 512
 	runningRounds = 8 // after these the slot pauses, because it changes faster than it is copied
 )
 
@@ -42,14 +43,14 @@ type entryID struct {
 	name  string
 }
 
-// catchUp returns what starts to bring the followers up to date that need it, or nil. If urgent is set, it does so
-// however many other copies are under way.
-func (l *leadership) catchUp(urgent bool) turn {
+// catchUp returns the action that starts a copy for each follower that is behind, or nil. If urgent is set, maxCopies
+// does not apply.
+func (l *leadership) catchUp(urgent bool) action {
 	log := l.s.l
 	var started []*copying
 	for i := range l.followers {
 		f := &l.followers[i]
-		awaited := l.levelling.tail != nil && f.tried < l.levelling.tail.seq
+		awaited := l.awaitingAll.tail != nil && f.tried < l.awaitingAll.tail.seq
 		if f.streams || f.copy != nil || l.ended || !awaited && log.ticks.Load() < f.retry || !f.up() ||
 			!urgent && !awaited && log.copying.Load() >= maxCopies {
 			continue
@@ -62,7 +63,7 @@ func (l *leadership) catchUp(urgent bool) turn {
 	if started == nil {
 		return nil
 	}
-	return turnFunc(func() {
+	return actionFunc(func() {
 		for _, c := range started {
 			log.goTask(c.run)
 		}
@@ -90,10 +91,10 @@ func (c *copying) note(space uint8, name []byte, size int) {
 
 // take removes the next entries to send, and returns their keys.
 func (c *copying) take() (keys []engine.Key) {
-	for size := 0; len(c.order) > 0 && len(keys) < c.partEntries(); {
+	for size := 0; len(c.order) > 0 && len(keys) < c.pieceEntries(); {
 		id := c.order[0]
 		size += c.dirty[id]
-		if size > partBytes && len(keys) > 0 {
+		if size > pieceBytes && len(keys) > 0 {
 			break
 		}
 		name := []byte(id.name)
@@ -104,20 +105,20 @@ func (c *copying) take() (keys []engine.Key) {
 	return keys
 }
 
-// partEntries returns the number of entries that one request has at most.
-func (c *copying) partEntries() int {
+// pieceEntries returns the number of entries that one request has at most.
+func (c *copying) pieceEntries() int {
 	if c.f.l.s.l.o.Faults.SmallParts {
 		return 1
 	}
-	return partEntries
+	return pieceEntries
 }
 
-// parts returns about how many requests the dirty entries need.
-func (c *copying) parts() int {
+// pieces returns about how many requests the dirty entries need.
+func (c *copying) pieces() int {
 	s := c.f.l.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return min(len(c.order), max(c.bytes/partBytes, len(c.order)/c.partEntries())+1)
+	return min(len(c.order), max(c.bytes/pieceBytes, len(c.order)/c.pieceEntries())+1)
 }
 
 // run is the task of a copy.
@@ -150,7 +151,7 @@ func (c *copying) bringUp() error {
 	if err := c.compare(); err != nil {
 		return err
 	}
-	if err := c.pace(c.owed); err != nil { // the last part is sent in the slot's turn, which must not wait
+	if err := c.pace(c.owed); err != nil { // finish cannot wait for the limit, because it acquires the slot
 		return err
 	}
 	for round := 0; ; round++ {
@@ -162,7 +163,7 @@ func (c *copying) bringUp() error {
 		if done, err := c.finish(); done || err != nil {
 			return err
 		}
-		if err := c.sendParts(); err != nil {
+		if err := c.sendPieces(); err != nil {
 			return err
 		}
 	}
@@ -170,7 +171,7 @@ func (c *copying) bringUp() error {
 
 func (c *copying) request(kind slotlog.Kind, body []byte) slotlog.Request {
 	l := c.f.l
-	return slotlog.Request{Kind: kind, Slot: l.s.n, Term: l.term, Whole: l.whole, Number: c.number, Body: body}
+	return slotlog.Request{Kind: kind, Slot: l.s.n, Term: l.term, Whole: l.unanimous, Number: c.number, Body: body}
 }
 
 // ask sends a request of the copy, and waits until the follower has accepted it.
@@ -199,7 +200,7 @@ func (c *copying) resend(from slotlog.Version) (done bool, err error) {
 	if _, err := l.ownWrite(c.t); err != nil {
 		return false, err
 	}
-	defer l.s.endTurn()
+	defer l.s.release()
 	l.s.mu.Lock()
 	recent, to := l.s.lendRecent(), l.s.state.Version
 	l.s.mu.Unlock()
@@ -209,14 +210,15 @@ func (c *copying) resend(from slotlog.Version) (done bool, err error) {
 	}
 	for i := range writes {
 		r := &writes[i]
-		r.Term, r.Whole = l.term, l.whole
+		r.Term, r.Whole = l.term, l.unanimous
 		c.f.out.send(r, waiter{to: c.f})
 	}
 	c.resume(c.request(slotlog.Confirm, nil))
 	return true, nil
 }
 
-// resume sends the request that gives the follower the leader's version, and all later messages. It needs the turn.
+// resume sends the request that gives the follower the leader's version, and all later messages. The caller must have
+// acquired the slot.
 func (c *copying) resume(r slotlog.Request) {
 	f, l := c.f, c.f.l
 	l.s.mu.Lock()
@@ -236,8 +238,8 @@ func (c *copying) finish() (done bool, err error) {
 	if _, err := l.ownWrite(c.t); err != nil {
 		return false, err
 	}
-	defer l.s.endTurn()
-	if c.parts() > 1 {
+	defer l.s.release()
+	if c.pieces() > 1 {
 		return false, nil
 	}
 	changes, err := c.export()
@@ -257,9 +259,9 @@ func (c *copying) export() ([]byte, error) {
 	return await(c.t, func(done func([]byte, error)) { s.l.logged.Export(keys, done) })
 }
 
-// sendParts sends about as many entries as are dirty now, except for the last part.
-func (c *copying) sendParts() error {
-	for range c.parts() - 1 {
+// sendPieces sends about as many entries as are dirty now, except for the last piece.
+func (c *copying) sendPieces() error {
+	for range c.pieces() - 1 {
 		changes, err := c.export()
 		if err == nil {
 			err = c.pace(len(changes))
@@ -296,7 +298,7 @@ func (s *slot) list(t task.Tasks, r replica.Range, most int, sums bool) (replica
 	return await(t, func(done func(replica.Listing, error)) { s.l.logged.List(s.n, r, most, sums, done) })
 }
 
-// compare notes the entries that differ. It sends them early if they are many.
+// compare notes the entries that differ. If they are many, it sends some before it has ended.
 func (c *copying) compare() (err error) {
 	s := c.f.l.s
 	var ranges []listed
@@ -322,7 +324,7 @@ func (c *copying) compare() (err error) {
 	return err
 }
 
-// compareRanges compares some ranges, and returns their parts that the follower has not come to.
+// compareRanges compares some ranges, and returns the rest of each that the follower's answer does not cover.
 //
 // The request has the space, the first and last hash and the digest of each range. For each, the answer has a 0 if the
 // digest is equal. Otherwise it has a 1, the last hash that it covers, and the number, names and sums of the entries.
@@ -362,7 +364,7 @@ func (c *copying) compareRanges(ranges []listed) (left []listed, err error) {
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	return left, c.sendParts()
+	return left, c.sendPieces()
 }
 
 // differ notes this node's entries that the follower lacks, and those that only the follower has.

@@ -1,4 +1,4 @@
-// Package exact carries out the commands that look before they write, through the replicated log of their slot. Package
+// Package exact carries out read-modify-write commands through the replicated log of their slot. Package
 // slotlog has the rules of that log, and replica.Logged its entries. This package is the shell around both.
 //
 // It must not know sockets, RESP, or which command it carries out: a command is a replica.Txn with a step, and some
@@ -19,15 +19,21 @@
 // (doubt.go). A follower that has missed writes gets what differs (copy.go). Surveys find such followers in slots that
 // nobody uses (survey.go).
 //
+// A slot is a state machine. Code that changes its state then calls slot.drive, which asks slot.next for one action after
+// the other, and begins each without the lock.
+//
 // Goroutines. Most work runs on the goroutine that brings a job or a message. The Log owns three loops (ticks, surveys,
 // sweeps), and short tasks for elections, moves, undos, doubts and copies. Close waits for all of them.
 //
 // Locks. slot.mu guards a slot with its leadership and followers. Log.mu and the locks of the outboxes are leaves. No
-// lock is held while a step, the engine or the transport is called. A slot's turn is the right to change its entries. It
-// is never kept while waiting for another node.
+// lock is held while a step, the engine or the transport is called. Only the job, request or task that has
+// acquired a slot may change its entries. It releases the slot before it waits for another node.
 //
 // Invariants:
 //   - A job that ends without an error has taken effect exactly once, and a quorum has everything that it has seen.
 //   - After ErrInDoubt it has taken effect at most once, or will. After any other error it has had no effect.
 //   - The jobs that one node starts for a slot take effect in that order.
+//
+// Tests. The tables in rules_test.go name the rules that one node follows. Package sim runs whole clusters with faults,
+// and checks the invariants above: see docs/internals/testing.md. If a seed fails there, run the tables first.
 package exact

@@ -10,7 +10,7 @@ import (
 )
 
 // stepDown ends the leadership. The jobs that have run and have no quorum are in doubt.
-func (s *slot) stepDown() turn {
+func (s *slot) stepDown() action {
 	l := s.lead
 	s.lead, l.ended = nil, true
 	s.likely.Store(nil)
@@ -33,13 +33,13 @@ func (s *slot) stepDown() turn {
 		}
 		jobs = append(jobs, j)
 	}
-	levelling := l.levelling.take(anyJob)
+	awaitingAll := l.awaitingAll.take(anyJob)
 	if own {
 		s.doubts++
 	}
-	return turnFunc(func() {
+	return actionFunc(func() {
 		waits.end(errDeposed)
-		levelling.end(nil)
+		awaitingAll.end(nil)
 		if len(jobs) > 0 {
 			s.l.inline(func(t task.Tasks) { s.resolve(t, l.term, &open, jobs, own) })
 		}
@@ -134,13 +134,10 @@ func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) 
 		})
 		if r.refused(0) {
 			s.change(func() { s.redirected(to, r.via) })
-		} else {
-			err = r.give(0, j)
-			if err == nil && j.number > 0 {
-				return j.number - 1, nil
-			} else if err == nil || err == ErrNoMajority {
-				break
-			}
+		} else if err := r.give(0, j); err == nil && j.number > 0 {
+			return j.number - 1, nil
+		} else if err == nil || err == ErrNoMajority {
+			break
 		}
 		_ = task.Pause(l.ctx, t, l.tick()/20)
 	}

@@ -9,32 +9,34 @@ import (
 	"github.com/rldb/rldb/replication/task"
 )
 
-// If a leader and the follower that has sent a batch are a quorum, the follower knows first that the writes are committed:
-// when it has stored them. So the leader sends it the results at once, which saves two messages on the way. Such an
-// answer is early. It has a 2, the term, and the outcome, in which the number of each result is that of its write, or 0.
+// If the leader and the follower that has sent a batch are a quorum, the writes are committed as soon as that follower
+// has stored them. So the leader sends it the results without waiting for the quorum, which saves two messages on the
+// way. Such an early answer has a 2, the term, and the outcome (see forward.go). The number of each result is that of its
+// write, or 0 for a read.
 //
 // A follower that does not get the writes asks the present leader how far that term has got, as a deposed leader does.
 
 const (
 	// early is the first byte of an early answer.
 	early = 2
-	// hopeTicks is how long a follower waits for the writes.
-	hopeTicks = 2
+	// earlyTicks is how long a follower waits for the writes.
+	earlyTicks = 2
 )
 
-// Foreseer is the step of a job that another node has sent, and whose result may be known before its end.
-type Foreseer interface {
-	// Foresee returns what the step will pass to the done of Options.Serve if its last run counts, or nil. It must have
-	// no effect. It may return a result only if Options.Serve has started the job before it returned.
+// EarlyResult is the step of a forwarded job that can tell its result before the job has ended.
+type EarlyResult interface {
+	// Foresee returns the result that the step will pass to the done of Options.Serve if its last run is committed. It
+	// must have no effect. It returns nil to prevent an early answer, and must do so if the job was started after
+	// Options.Serve had returned.
 	Foresee() [][]byte
 }
 
-// foresee notes the result of a job that is about to be published, and answers early after the last one of its batch. The
-// caller must have the turn.
-func (l *leadership) foresee(j *Job, journal *replica.Journal) {
+// noteEarly notes the result of a job that is about to be published, and answers early after the last one of its batch. The
+// caller must have acquired the slot.
+func (l *leadership) noteEarly(j *Job, journal *replica.Journal) {
 	b := j.Batch
-	step, ok := j.Step.(Foreseer)
-	if !ok || !b.inOrder || journal.Undoable || journal.Notice != nil || b.foreseen > 0 && b.term != l.term {
+	step, ok := j.Step.(EarlyResult)
+	if !ok || !b.inOrder || journal.Undoable || journal.Notice != nil || b.earlyResults > 0 && b.term != l.term {
 		return
 	}
 	l.s.mu.Lock()
@@ -52,14 +54,14 @@ func (l *leadership) foresee(j *Job, journal *replica.Journal) {
 	if journal.Wrote {
 		r.number = journal.Version.N
 	}
-	b.foreseen++
-	if b.foreseen == 1 {
+	b.earlyResults++
+	if b.earlyResults == 1 {
 		b.term = l.term
 		b.early = append(binary.AppendUvarint(append(make([]byte, 0, 256), kindRun, version, early), uint64(l.term)), 0)
 	}
 	// A read counts only with a later write.
 	b.early = r.append(b.early)
-	if b.foreseen == len(b.results) && journal.Wrote && len(b.early) <= outcomePart {
+	if b.earlyResults == len(b.results) && journal.Wrote && len(b.early) <= outcomePiece {
 		b.l.commit(j.pos, b.answerEarly)
 	}
 }
@@ -79,39 +81,41 @@ func (b *Batch) answerEarly(err error) {
 	answer(b.early, nil)
 }
 
-// hope is an early answer that waits for the writes.
-type hope struct {
+// earlyAnswer is an early answer that waits for the writes.
+type earlyAnswer struct {
 	results
 	since int64 // tick
 	done  func(results)
 }
 
-// await calls done with the results of an early answer that have turned out to count.
-func (s *slot) await(r results, done func(results)) {
-	s.change(func() { s.hope = &hope{r, s.l.ticks.Load(), done} })
+// awaitWrites keeps an early answer until confirmEarly passes it to done.
+func (s *slot) awaitWrites(r results, done func(results)) {
+	s.change(func() { s.early = &earlyAnswer{r, s.l.ticks.Load(), done} })
 }
 
-// fulfil decides on the slot's hope. It returns nil if that must wait. The caller must hold mu, and nobody may have the turn.
-func (s *slot) fulfil() turn {
-	h, state, pos := s.hope, s.stateNow(), s.pos
+// confirmEarly returns the action that delivers the slot's early answer: as it is if this node has stored its writes, and
+// otherwise after verify. It returns nil while the writes may still arrive. The caller must hold mu, and the slot must
+// not be acquired.
+func (s *slot) confirmEarly() action {
+	a, state, pos := s.early, s.stateNow(), s.pos
 	// A write that a later leader has sent again may still be undone.
-	counts := state.Promised <= h.term && !state.Lost && !state.Incomplete
-	stored := counts && state.Version.Term == h.term && state.Version.N >= h.all[len(h.all)-1].number || s.l.o.Faults.NoWait
-	if !stored && counts && s.l.ticks.Load()-h.since < hopeTicks && !s.l.closed() {
+	counts := state.Promised <= a.term && !state.Lost && !state.Incomplete
+	stored := counts && state.Version.Term == a.term && state.Version.N >= a.all[len(a.all)-1].number || s.l.o.Faults.NoWait
+	if !stored && counts && s.l.ticks.Load()-a.since < earlyTicks && !s.l.closed() {
 		return nil
 	}
-	s.hope = nil
-	ask := func() { s.l.inline(func(t task.Tasks) { h.done(s.verify(t, h.results)) }) }
+	s.early = nil
+	ask := func() { s.l.inline(func(t task.Tasks) { a.done(s.verify(t, a.results)) }) }
 	if !stored {
-		return turnFunc(ask)
+		return actionFunc(ask)
 	}
-	return turnFunc(func() {
+	return actionFunc(func() {
 		s.l.commit(pos, func(err error) {
 			if err != nil {
 				ask()
 				return
 			}
-			h.done(h.results)
+			a.done(a.results)
 		})
 	})
 }

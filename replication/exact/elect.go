@@ -33,17 +33,17 @@ func (s *slot) elect(t task.Tasks, v *View) error {
 		return errRetry
 	}
 	s.mu.Lock()
-	own, whole := s.stateNow(), s.whole
+	own, needsAll := s.stateNow(), s.needsAll
 	term := max(own.Promised, s.highest).Next(v.Decision)
 	s.mu.Unlock()
 	if term.Decision() != v.Decision || v.Decision < l.saved.Load().decision { // a newer view is on its way
 		return errRetry
 	}
-	voters, err := s.canvass(t, v, &owners, term, own, whole || own.Lost)
+	voters, err := s.canvass(t, v, &owners, term, own, needsAll || own.Lost)
 	if err != nil {
 		return err
 	}
-	s.takeTurn(t)
+	s.acquire(t)
 	s.mu.Lock()
 	voters[0].State = s.stateNow()
 	leader, ok := voters.Elect(&owners)
@@ -54,12 +54,12 @@ func (s *slot) elect(t task.Tasks, v *View) error {
 		err = errRetry
 	case leader != v.Self:
 		s.goVia(leader, true)
-		s.whole = false
+		s.needsAll = false
 	default:
 		s.mu.Unlock()
 		return s.takeLead(t, v, owners, voters, term)
 	}
-	s.busy = false
+	s.acquired = false
 	s.drive()
 	return err
 }
@@ -122,16 +122,16 @@ func (l *Log) livesOf(ids []ring.ID) []uint64 {
 	return lives
 }
 
-// takeLead stores this node's promise with the first write of the term, and sends that. It ends the turn.
+// takeLead stores this node's promise with the first write of the term, and sends that. It releases the slot.
 func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.Voters, term slotlog.Term) error {
-	l := &leadership{s: s, self: v.Self, term: term, whole: voters.Whole(&o), owners: o}
+	l := &leadership{s: s, self: v.Self, term: term, unanimous: voters.AllAnswered(&o), owners: o}
 	l.followers = l.few[:0]
 	for _, id := range o.All() {
 		if id == v.Self {
 			continue
 		}
 		f := follower{l: l, id: id, out: s.l.outbox(id), bit: 1 << len(l.followers), vote: slotlog.Full, streams: s.l.up(v, id)}
-		if i := slices.IndexFunc(voters, func(x slotlog.Voter) bool { return x.ID == id }); i >= 0 && !l.whole {
+		if i := slices.IndexFunc(voters, func(x slotlog.Voter) bool { return x.ID == id }); i >= 0 && !l.unanimous {
 			f.vote = voters[i].Vote()
 		}
 		l.followers = append(l.followers, f)
@@ -144,28 +144,26 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 		})
 	})
 	if err != nil {
-		s.endTurn()
+		s.release()
 		return err
 	}
 	// The promise counts only when it is durable.
 	err = awaitErr(t, func(done func(error)) { s.l.commit(pos, done) })
 	s.mu.Lock()
-	s.state.Promised = term
-	s.state.Incomplete = false
-	s.asked = term
-	s.copy = 0
-	s.whole = false
+	s.state.Promised, s.asked = term, term
+	s.state.Incomplete, s.copy = false, 0
+	s.needsAll = false
 	if err != nil {
-		s.state.Version, s.busy = journal.Version, false
+		s.state.Version, s.acquired = journal.Version, false
 		s.drive()
 		return err
 	}
 	s.lead = l
-	if l.whole {
+	if l.unanimous {
 		s.l.lost.Remove(s.n)
 	}
 	if life := s.l.life.Load(); !s.l.lost.Has(s.n) {
-		l.sure = life
+		l.intactLife = life
 	}
 	s.likely.Store(l)
 	s.mu.Unlock()
@@ -181,14 +179,14 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	return err
 }
 
-// ownWrite gives a task of the leader the turn, and the journal for a write. It fails if the term has ended.
+// ownWrite acquires the slot for a task of the leader, and returns the journal for a write. It fails if the term has ended.
 func (l *leadership) ownWrite(t task.Tasks) (*replica.Journal, error) {
-	l.s.takeTurn(t)
+	l.s.acquire(t)
 	l.s.mu.Lock()
 	leads := l.s.lead == l && !l.ended
 	l.s.mu.Unlock()
 	if !leads {
-		l.s.endTurn()
+		l.s.release()
 		return nil, errDeposed
 	}
 	j := l.journal(anySize)

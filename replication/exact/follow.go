@@ -18,7 +18,7 @@ import (
 type delivery struct {
 	l       *Log
 	items   []item
-	group   []*replica.Sent // of items that have their turns, and will be stored together
+	group   []*replica.Sent // of items that have acquired their slots, and will be stored together
 	left    atomic.Int32
 	answer  func([]byte, error)
 	out     []byte
@@ -37,7 +37,7 @@ type item struct {
 	pos     engine.Position
 }
 
-// follow carries out requests, each in the turn of its slot. It answers when all of them are durable.
+// follow carries out requests, each of which acquires its slot. It answers when all of them are durable.
 func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 	d, _ := deliveries.Get().(*delivery)
 	if d == nil {
@@ -71,7 +71,7 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 	d.itemDone()
 }
 
-// start starts a few items. Those that get their turns at once are stored in one transaction, which waits for the
+// start starts a few items. Those that acquire their slots at once are stored in one transaction, which waits for the
 // memory of all their entries together.
 func (d *delivery) start(items []item) {
 	var slots [prefetch.Items]prefetch.Lines
@@ -84,15 +84,15 @@ func (d *delivery) start(items []item) {
 		x := &items[i]
 		x.s.mu.Lock()
 		if x.s.free() {
-			x.s.busy = true
+			x.s.acquired = true
 			if x.judge() {
 				d.group = append(d.group, &x.sent)
 			}
 			continue
 		}
 		x.s.mu.Unlock()
-		d.store() // an earlier item may have the turn
-		x.s.inTurn(x)
+		d.store() // an earlier item may have acquired this slot
+		x.s.acquireFor(x)
 	}
 	d.store()
 }
@@ -135,7 +135,7 @@ func (d *delivery) reply(err error) {
 	}
 }
 
-// begin implements turn.
+// begin implements action.
 func (x *item) begin() {
 	x.s.mu.Lock()
 	if x.judge() {
@@ -143,8 +143,8 @@ func (x *item) begin() {
 	}
 }
 
-// judge begins to carry out the request. It returns true if the caller must store x.sent. The caller must have the turn,
-// and hold mu, which judge releases.
+// judge begins to carry out the request. It returns true if the caller must store x.sent. The caller must have acquired
+// the slot, and hold mu, which judge releases.
 func (x *item) judge() (stores bool) {
 	s, r, l := x.s, &x.request, x.s.l
 	from := s.stateNow()
@@ -190,7 +190,7 @@ func (x *item) judge() (stores bool) {
 	return false
 }
 
-// replace is the task that stores a part of a copy.
+// replace is the task that stores a piece of a copy.
 func (x *item) replace(t task.Tasks) {
 	err := x.s.saveReplaced(t, x.sent.From, x.sent.Changes)
 	if err != nil {
@@ -227,7 +227,7 @@ func (x *item) Applied(a replica.Applied) {
 	x.end()
 }
 
-// end takes the state that follows from the request, and ends the turn.
+// end takes the state that follows from the request, and releases the slot.
 func (x *item) end() {
 	s, r := x.s, &x.request
 	s.mu.Lock()
@@ -240,7 +240,7 @@ func (x *item) end() {
 	}
 	// The answer vouches for all that this node has, and an earlier delivery may not be durable yet.
 	s.pos = max(s.pos, x.pos)
-	x.pos, s.busy = s.pos, false
+	x.pos, s.acquired = s.pos, false
 	s.drive()
 	x.d.itemDone()
 }

@@ -14,10 +14,14 @@ import (
 // jobs that the leader refuses can go elsewhere in their order.
 //
 // A message of kindRun has the number of the batch, the slot, and for each job its op, its argument and its words. The
-// words of other ops than opCommand are their keys, each after a byte for its space. The outcome is the owner that leads
-// instead or nothing, and for each job a code, a number and words. The answer is a 1 and the rest of the outcome, or a 0
-// and a part of it. That part is empty if the jobs have not ended yet. A message of kindAwait with the number of the batch
-// then asks for more. An answer may also be early: see early.go.
+// words of other ops than opCommand are their keys, each after a byte for its space.
+//
+// The outcome of a batch has the owner that leads instead, or nothing, and for each job a code, a number and words. The
+// first byte of an answer says what follows:
+//
+//	0  a piece of the outcome, which is empty if the jobs have not ended; kindAwait and the batch's number ask for more
+//	1  the rest of the outcome
+//	2  an early answer: see early.go
 
 // Bounds of a batch, unless it has only one job.
 const (
@@ -25,8 +29,8 @@ const (
 	batchBytes = 1 << 20
 )
 
-// outcomePart is the number of bytes of an outcome that one answer has at most.
-const outcomePart = 4 << 20
+// outcomePiece is the number of bytes of an outcome that one answer has at most.
+const outcomePiece = 4 << 20
 
 // The codes of a result.
 const (
@@ -45,7 +49,7 @@ type result struct {
 
 // results are the ends of the jobs of a batch.
 type results struct {
-	sent int // the batch had so many of the jobs
+	sent int // the number of jobs that fitted into the batch
 	all  []result
 	via  ring.ID      // the owner that leads instead; may be zero
 	lost bool         // there is no answer, so the jobs may have run
@@ -86,21 +90,21 @@ func errorOf(words [][]byte) error {
 	return &Error{string(words[0])}
 }
 
-// forward returns what sends the first waiting jobs to another owner.
-func (s *slot) forward(to ring.ID) turn {
-	if s.own.head.op == opLevel {
-		return s.forwardLevel(to, s.own.pop())
+// forward returns the action that sends the first waiting jobs to another owner.
+func (s *slot) forward(to ring.ID) action {
+	if s.own.head.op == opCatchUp {
+		return s.forwardCatchUp(to, s.own.pop())
 	}
 	s.forwarding = true
 	var jobs []*Job
-	for s.own.head != nil && s.own.head.op != opLevel && len(jobs) < batchJobs {
+	for s.own.head != nil && s.own.head.op != opCatchUp && len(jobs) < batchJobs {
 		jobs = append(jobs, s.own.pop())
 	}
-	return turnFunc(func() {
+	return actionFunc(func() {
 		done := func(r results) { s.forwarded(to, jobs, r) }
 		s.l.send(to, s.n, jobs, func(r results) {
 			if r.term != 0 && !r.lost {
-				s.await(r, done)
+				s.awaitWrites(r, done)
 			} else {
 				done(r)
 			}
@@ -108,9 +112,9 @@ func (s *slot) forward(to ring.ID) turn {
 	})
 }
 
-// forwardLevel returns what sends a job of opLevel by itself. Such a job lasts as long as a copy, so later jobs do not
-// wait for it.
-func (s *slot) forwardLevel(to ring.ID, j *Job) turn {
+// forwardCatchUp returns the action that sends a job of opCatchUp by itself. Such a job lasts as long as a copy, so
+// later jobs do not wait for it.
+func (s *slot) forwardCatchUp(to ring.ID, j *Job) action {
 	ended := func(r results) {
 		s.mu.Lock()
 		if !r.lost && !r.refused(0) {
@@ -133,7 +137,7 @@ func (s *slot) forwardLevel(to ring.ID, j *Job) turn {
 		s.mu.Unlock()
 		retry.begin()
 	}
-	return turnFunc(func() { s.l.send(to, s.n, []*Job{j}, ended) })
+	return actionFunc(func() { s.l.send(to, s.n, []*Job{j}, ended) })
 }
 
 // forwarded ends the jobs that have run at another owner, and queues the others again.
@@ -199,7 +203,7 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		sent++
 	}
 	first := true
-	var parts []byte
+	var pieces []byte
 	var answered func([]byte, error)
 	call := func(message []byte) {
 		if to == l.view.Load().Self {
@@ -218,13 +222,13 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 		var term slotlog.Term
 		if kind := r.Below(early + 1); kind == early {
 			term = slotlog.Term(r.Number())
-		} else if last := kind == 1; r.Err() == nil && (!last || parts != nil) {
-			parts = append(parts, b[3:]...)
+		} else if last := kind == 1; r.Err() == nil && (!last || pieces != nil) {
+			pieces = append(pieces, b[3:]...)
 			if !last && !l.closed() {
 				call(binary.AppendUvarint([]byte{kindAwait, version}, id))
 				return
 			}
-			r = slotlog.NewReader(parts)
+			r = slotlog.NewReader(pieces)
 		}
 		x := results{sent: sent, all: make([]result, sent), term: term}
 		copy(x.via[:], r.Bytes())

@@ -30,7 +30,7 @@ var (
 
 	errLate        = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
 	errBusy        = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
-	errRestless    = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
+	errMoveFailed  = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
 	errUnconfirmed = &Error{"TRYAGAIN the command has read a write that was not confirmed; nothing was applied"}
 
 	errRetry   = errors.New("exact: try again in a moment")
@@ -87,7 +87,7 @@ type Job struct {
 	seq     uint64
 	version slotlog.Version // of its write, if Wrote is set
 	size    int
-	pos     engine.Position // up to which this node's part of the quorum must be durable
+	pos     engine.Position // up to which this node's writes must be durable
 }
 
 // op is the kind of a job.
@@ -100,7 +100,7 @@ const (
 	opDelete     // delete the keys; the result is their number
 	opExpire     // remove the keys that have expired
 	opRemove     // remove other entries that are due; the result is 1 if there were any
-	opLevel      // bring the followers up to date, after a new election if arg is 1; the result is their number
+	opCatchUp    // bring the followers up to date, after a new election if arg is 1; the result is their number
 	opOutcome    // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
 	ops
 	opWait = ops // wait until a write is committed. Only the leader's own tasks use it
@@ -113,7 +113,7 @@ func (l *Log) Do(j *Job) {
 	l.start(s.n, j)
 }
 
-// take makes a command's job one of a slot.
+// take assigns a command's job to a slot.
 func (j *Job) take(s *slot) {
 	t := j.Txn
 	j.s = s
@@ -242,10 +242,9 @@ func (l *Log) Delete(keys []engine.Key, done func(int, error)) {
 	l.start(keys[0].Slot, l.newJob(opDelete, keys, 0, func(j *Job, err error) { done(int(j.number), err) }))
 }
 
-// Level waits until the owners of a slot that can be reached have all of its log. It returns the number of followers
-// that do.
-func (l *Log) Level(slot uint16, done func(int, error)) {
-	l.start(slot, l.newJob(opLevel, nil, 0, func(j *Job, err error) { done(int(j.number), err) }))
+// CatchUp brings the reachable owners of a slot up to date. It calls done with the number of followers that are.
+func (l *Log) CatchUp(slot uint16, done func(int, error)) {
+	l.start(slot, l.newJob(opCatchUp, nil, 0, func(j *Job, err error) { done(int(j.number), err) }))
 }
 
 // Writes reports whether a job of this node that may write a key of database 0 has not ended yet. A later write of the

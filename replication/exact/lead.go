@@ -16,19 +16,19 @@ import (
 // Each write and each read is a message to the followers, with the next sequence number. A follower that accepts a
 // message has all earlier writes, and has not promised a greater term before.
 type leadership struct {
-	s         *slot
-	self      ring.ID
-	term      slotlog.Term
-	whole     bool   // all owners have promised the term
-	sure      uint64 // the life of this node in which it has not lost the slot, or 0
-	owners    slotlog.Owners
-	history   slotlog.History
-	followers []follower
-	few       [2]follower // memory for them
-	checked   uint64      // the epoch in which this node was the primary, and reached a quorum
-	allUp     uint64      // the epoch in which it reached all followers
-	ended     bool        // it must step down
-	paused    int         // copies that no job may run for
+	s          *slot
+	self       ring.ID
+	term       slotlog.Term
+	unanimous  bool   // all owners have promised the term
+	intactLife uint64 // the life of this node in which it has not lost the slot, or 0
+	owners     slotlog.Owners
+	history    slotlog.History
+	followers  []follower
+	few        [2]follower // memory for them
+	checked    uint64      // the epoch in which this node was the primary, and reached a quorum
+	allUp      uint64      // the epoch in which it reached all followers
+	ended      bool        // it must step down
+	paused     int         // copies that have paused the jobs
 
 	seq, committed uint64
 	claims         uint64 // the last message with moving claims
@@ -37,11 +37,11 @@ type leadership struct {
 	// stamp is on claims that a quorum has covered, and on no others. Only a move changes it, while no job runs.
 	stamp replica.Stamp
 
-	pending   queue // jobs that have run, and wait for a quorum
-	levelling queue // and then for all followers
-	own       int   // pending jobs of this node
-	jobs      int
-	bytes     int
+	pending     queue // jobs that have run, and wait for a quorum
+	awaitingAll queue // jobs of opCatchUp that have their quorum, and wait for all followers
+	own         int   // pending jobs of this node
+	jobs        int
+	bytes       int
 
 	window window
 }
@@ -79,7 +79,7 @@ func (l *leadership) full() bool {
 
 // enough reports whether this node and the followers that meet a condition are a quorum.
 func (l *leadership) enough(meets func(*follower) bool) bool {
-	if l.owners.Second == nil && l.sure == l.s.l.life.Load() { // a shortcut for a majority of full votes
+	if l.owners.Second == nil && l.intactLife == l.s.l.life.Load() { // a shortcut for a majority of full votes
 		votes := 1
 		for i := range l.followers {
 			if f := &l.followers[i]; f.vote == slotlog.Full && meets(f) {
@@ -110,7 +110,7 @@ func (f *follower) up() bool { return f.l.s.l.o.Transport.Up(f.id) }
 func (l *leadership) reaches() bool { return l.enough((*follower).up) }
 func (l *leadership) streams() bool { return l.enough(func(f *follower) bool { return f.streams }) }
 
-// journal returns the journal of the next write. The caller must have the turn.
+// journal returns the journal of the next write. The caller must have acquired the slot.
 func (l *leadership) journal(most int) replica.Journal {
 	if len(l.followers) == 0 {
 		most = 0
@@ -121,10 +121,10 @@ func (l *leadership) journal(most int) replica.Journal {
 // anySize is the bound for writes that no client has asked for.
 const anySize = math.MaxInt
 
-// jobStep is a job while it has the turn.
+// jobStep is a job that has acquired its slot.
 type jobStep Job
 
-// begin runs the job. The leadership cannot be replaced during the turn.
+// begin runs the job. The leadership cannot be replaced while the slot is acquired.
 func (x *jobStep) begin() {
 	j, logged := (*Job)(x), x.s.l.logged
 	j.openJournal()
@@ -146,7 +146,7 @@ func (x *jobStep) begin() {
 	}
 }
 
-// openJournal prepares the journal for a run. The job must have the turn.
+// openJournal prepares the journal for a run. The job must have acquired the slot.
 func (j *Job) openJournal() {
 	j.journal = j.s.lead.journal(MaxWrite)
 	j.s.buffer = changeBuffers.Get().(*[]byte)
@@ -165,7 +165,7 @@ func (x *jobStep) Decide(t *replica.Txn) { x.Step.Decide(t) }
 // Done implements replica.Step.
 func (x *jobStep) Done(t *replica.Txn) { (*Job)(x).ran(t.Pos(), t.Err()) }
 
-// ran continues after a run of the job, and ends its turn.
+// ran continues after a run of the job, and releases the slot.
 func (j *Job) ran(pos engine.Position, err error) {
 	s := j.s
 	s.pos = max(s.pos, pos)
@@ -194,7 +194,7 @@ func (j *Job) ran(pos engine.Position, err error) {
 		l.window.drain(s.queueOf(j))
 		s.mu.Unlock()
 	case j.journal.Unlogged != nil && j.moves == maxMoves:
-		j.end(errRestless)
+		j.end(errMoveFailed)
 	case j.journal.Unlogged != nil:
 		s.mu.Lock()
 		s.queueOf(j).prepend(j)
@@ -209,17 +209,17 @@ func (j *Job) ran(pos engine.Position, err error) {
 		return
 	}
 	s.buffer = nil
-	s.endTurn()
+	s.release()
 }
 
 // publish sends the write of a journal to the followers, or only asks them to confirm the term if there is none. j waits
-// for the quorum, unless it is nil. publish ends the turn.
+// for the quorum, unless it is nil. publish releases the slot.
 func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if j != nil && j.Batch != nil {
-		l.foresee(j, journal)
+		l.noteEarly(j, journal)
 	}
 	s, log := l.s, l.s.l
-	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.whole, Time: log.o.Store.Clock().Report()}
+	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.unanimous, Time: log.o.Store.Clock().Report()}
 	var few [4]*follower
 	to, stragglers, changes := few[:0], false, journal.Changes // the job may end as soon as it waits
 	s.mu.Lock()
@@ -230,7 +230,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		r.Kind, r.Version, r.Body = slotlog.Append, journal.Version, journal.Changes
 		s.state.Version = r.Version
 		if len(s.recent) > 0 {
-			r.Level = l.level(r.Version.N)
+			r.Level = l.storedByAll(r.Version.N)
 		}
 		s.remember(&r)
 		l.enter(journal)
@@ -251,7 +251,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if len(l.followers) == 0 || log.o.Faults.NoConfirm && l.committed == seq-1 && !journal.Wrote {
 		l.committed = seq
 	}
-	var then turn
+	var then action
 	if stragglers {
 		then = l.catchUp(false)
 	}
@@ -264,14 +264,14 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		changeBuffers.Put(b)
 	}
 	s.buffer = nil
-	s.endTurn()
+	s.release()
 	if then != nil {
 		then.begin()
 	}
 }
 
-// level returns a number up to which all followers have the writes. n is that of the last message's write.
-func (l *leadership) level(n uint64) uint64 {
+// storedByAll returns a number up to which all followers have the writes. n is that of the last message's write.
+func (l *leadership) storedByAll(n uint64) uint64 {
 	accepted := l.seq
 	for i := range l.followers {
 		accepted = min(accepted, l.followers[i].accepted)
@@ -282,8 +282,8 @@ func (l *leadership) level(n uint64) uint64 {
 	return 0
 }
 
-// wait makes a job wait for the quorum of the last message. The job must have its results then, because it may also end
-// by resolve.
+// wait makes a job wait for the quorum of the last message. It sets the job's results now, because resolve may end the
+// job in place of the quorum.
 func (l *leadership) wait(j *Job, r *slotlog.Request) {
 	j.seq, j.since, j.size = l.seq, l.s.l.ticks.Load(), len(r.Body)
 	j.Here, j.Wrote, j.version = true, r.Kind == slotlog.Append, r.Version
@@ -346,13 +346,13 @@ func (f *follower) answered(seq uint64, a *slotlog.Answer, err error) {
 	l.s.drive()
 }
 
-// finished returns the next job that can end, or nil.
-func (l *leadership) finished() turn {
+// finished returns the action that ends the next job, or nil if that must wait.
+func (l *leadership) finished() action {
 	if j := l.pending.head; j != nil && j.seq <= l.committed && !l.window.holds(j.seq) {
 		l.count(l.pending.pop(), -1)
 		j.Copies = l.having(j.seq)
-		if j.op == opLevel {
-			l.levelling.push(j)
+		if j.op == opCatchUp {
+			l.awaitingAll.push(j)
 			if x := l.catchUp(true); x != nil {
 				return x
 			}
@@ -360,9 +360,9 @@ func (l *leadership) finished() turn {
 		}
 		return (*jobEnd)(j)
 	}
-	if j := l.levelling.head; j != nil && (l.ended || !l.awaits(j)) {
+	if j := l.awaitingAll.head; j != nil && (l.ended || !l.awaits(j)) {
 		j.number = uint64(l.having(j.seq))
-		return (*jobEnd)(l.levelling.pop())
+		return (*jobEnd)(l.awaitingAll.pop())
 	}
 	return nil
 }
@@ -382,12 +382,13 @@ func (l *leadership) having(seq uint64) (n int) {
 	return n
 }
 
-// levelTicks is how long a job waits for a follower that can be called, and fails. It may be about to switch its logs on.
-const levelTicks = 10
+// catchUpTicks is how long a job of opCatchUp waits for a reachable follower that rejects the copy. That follower may
+// be about to switch its logs on.
+const catchUpTicks = 10
 
 // awaits reports whether another follower may yet accept the message of a job.
 func (l *leadership) awaits(j *Job) bool {
-	young := l.s.l.ticks.Load()-j.since < levelTicks
+	young := l.s.l.ticks.Load()-j.since < catchUpTicks
 	for i := range l.followers {
 		if f := &l.followers[i]; f.accepted < j.seq && (f.streams || f.copy != nil || (young || f.tried < j.seq) && f.up()) {
 			return true

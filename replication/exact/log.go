@@ -36,7 +36,7 @@ type Options struct {
 	Store     *replica.Store
 	Transport Transport
 	Keeper    Keeper // may be nil
-	Upgraded  bool   // the directory was written by a version without logs, unless Keeper has something
+	Upgraded  bool   // the directory was written by version 0.1.0, unless Keeper has something
 	Needed    bool   // commands on strings are not safe without the logs, so an upgraded directory must not hold them back
 	Lost      bool   // the node may have forgotten what it has acknowledged
 
@@ -88,7 +88,7 @@ type Faults struct {
 	TrustTentative bool // a leader takes the tentative writes of earlier ones as they are
 	NoSecondLook   bool // a deposed leader takes its tentative writes as confirmed if they are in the log
 
-	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in parts
+	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in pieces
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.
@@ -123,20 +123,20 @@ type Log struct {
 	agreed atomic.Bool // all members want that for strings, too
 	old    atomic.Pointer[[]ring.ID]
 
-	ticks    atomic.Int64
-	wary     atomic.Int64 // the tick from which writes may be tentative again
-	open     atomic.Int64 // jobs
-	copying  atomic.Int32 // tasks that bring followers up to date
-	surveys  atomic.Int32 // tasks that answer surveys
-	kept     atomic.Int64 // bytes of recent writes
-	listed   atomic.Int32 // number of states at the last survey
-	batchID  atomic.Uint64
-	arrived  atomic.Uint64 // the decision whose change has given this node all its logs
-	caughtUp atomic.Bool   // the last survey has found no write that this node lacks
-	keepsUp  atomic.Bool   // it lacks none but the most recent ones: see noteLagging
-	standing atomic.Pointer[standing]
-	counts   counts
-	outboxes sync.Map // ring.ID to *outbox
+	ticks         atomic.Int64
+	tentativeFrom atomic.Int64 // the tick from which writes may be tentative again
+	open          atomic.Int64 // jobs
+	copying       atomic.Int32 // tasks that bring followers up to date
+	surveys       atomic.Int32 // tasks that answer surveys
+	kept          atomic.Int64 // bytes of recent writes
+	listed        atomic.Int32 // number of states at the last survey
+	batchID       atomic.Uint64
+	arrived       atomic.Uint64 // the decision whose change has given this node all its logs
+	caughtUp      atomic.Bool   // the last survey has found no write that this node lacks
+	keepsUp       atomic.Bool   // it lacks none but the most recent ones: see noteLagging
+	standing      atomic.Pointer[standing]
+	counts        counts
+	outboxes      sync.Map // ring.ID to *outbox
 
 	ctx                context.Context // ends with Close
 	cancel             context.CancelFunc
@@ -145,7 +145,7 @@ type Log struct {
 	tickNow, surveyNow task.Signal
 
 	mu      sync.Mutex // guards the fields below
-	levels  map[ring.ID]level
+	stages  map[ring.ID]stage
 	lives   map[ring.ID]uint64 // of the other members
 	breaks  map[ring.ID]uint64 // see contact
 	batches map[batchID]*Batch
@@ -164,7 +164,7 @@ const (
 func New(o Options) *Log {
 	l := &Log{
 		o: o, logged: o.Store.OpenLogged(o.ClaimLife),
-		levels: map[ring.ID]level{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
+		stages: map[ring.ID]stage{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
 		breaks: map[ring.ID]uint64{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
@@ -183,7 +183,7 @@ func (l *Log) Start() {
 // Close ends all jobs and tasks, and waits for them.
 func (l *Log) Close() {
 	l.cancel()
-	for l.tasks.Load() > 0 || l.open.Load() > 0 || l.busy() {
+	for l.tasks.Load() > 0 || l.open.Load() > 0 || l.anyAcquired() {
 		l.watch()
 		_ = task.Pause(context.Background(), l.o.Tasks, time.Millisecond)
 	}
@@ -202,13 +202,13 @@ func (l *Log) tick() time.Duration {
 
 func (l *Log) closed() bool { return l.ctx.Err() != nil }
 
-// busy reports whether somebody has the turn of a slot.
-func (l *Log) busy() bool {
+// anyAcquired reports whether any slot is acquired.
+func (l *Log) anyAcquired() bool {
 	for s := range l.each {
 		s.mu.Lock()
-		busy := s.busy
+		acquired := s.acquired
 		s.mu.Unlock()
-		if busy {
+		if acquired {
 			return true
 		}
 	}
@@ -323,7 +323,7 @@ func voteIf(yes bool) slotlog.Vote {
 	return slotlog.None
 }
 
-// first returns the owner that should lead a slot, except for some. It returns zero if none can be reached.
+// first returns the owner that should lead a slot, and ignores those in except. It returns zero if none can be reached.
 func (l *Log) first(v *View, slot uint16, except []ring.ID) ring.ID {
 	owners := l.leaders(v, slot)
 	will := func(id ring.ID) bool { return !slices.Contains(except, id) && l.up(v, id) && !l.Excludes(id) }
@@ -410,19 +410,19 @@ func (l *Log) watch() {
 	l.watchBatches()
 	l.watched.Take(func(n uint16) {
 		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() || s.notices.Load() {
-			s.haveWatched()
+			s.watchNextTick()
 			s.watch()
 		}
 	})
 }
 
-// haveWatched makes the next tick look at the slot. It must be called after the slot has got a job or recent writes.
-func (s *slot) haveWatched() { s.l.watched.Add(s.n) }
+// watchNextTick makes the next tick look at the slot. It must be called after the slot has got a job or recent writes.
+func (s *slot) watchNextTick() { s.l.watched.Add(s.n) }
 
 // opened counts a job that has begun, and returns the number of those of all slots.
 func (s *slot) opened() int64 {
 	s.open.Add(1)
-	s.haveWatched()
+	s.watchNextTick()
 	return s.l.open.Add(1)
 }
 

@@ -61,9 +61,9 @@ func startAlone(t *testing.T, keeper Keeper) *Log {
 	return l
 }
 
-func level0(l *Log) error {
+func catchUpSlot0(l *Log) error {
 	ended := make(chan error, 1)
-	l.Level(0, func(_ int, err error) { ended <- err })
+	l.CatchUp(0, func(_ int, err error) { ended <- err })
 	return <-ended
 }
 
@@ -77,7 +77,7 @@ func TestLogsAreOffUntilTheyAreNeeded(t *testing.T) {
 			if used, err := Used(*file); used != want || l.On() != want || err != nil {
 				t.Errorf("the file has %q, %v; want it used: %v", *file, err, want)
 			}
-			if err := level0(l); err != nil {
+			if err := catchUpSlot0(l); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -87,7 +87,7 @@ func TestLogsAreOffUntilTheyAreNeeded(t *testing.T) {
 // TestDirectoriesThatMayHaveLost checks which nodes do not count at their start, although their directories say that
 // they are complete. Nobody checks whether an empty directory is an old copy.
 func TestDirectoriesThatMayHaveLost(t *testing.T) {
-	file := kept((&saved{level: on, used: true, member: "a/b"}).encode())
+	file := kept((&saved{stage: on, used: true, identity: "a/b"}).encode())
 	for _, tt := range []struct {
 		name            string
 		file            kept
@@ -97,7 +97,7 @@ func TestDirectoriesThatMayHaveLost(t *testing.T) {
 		{"a member with entries", file, false, false, false},
 		{"a newcomer", nil, false, true, false},
 		{"a member without entries", file, false, true, true},
-		{"an older version's member without entries", nil, true, true, true},
+		{"a member of 0.1.0 without entries", nil, true, true, true},
 		{"a damaged file", kept("damaged"), false, false, true},
 	} {
 		log, tasks := slog.New(slog.DiscardHandler), task.NewReal()
@@ -132,7 +132,7 @@ func (putOne) Done(*replica.Records) {}
 func TestOutcomeFromADeposedLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := startAlone(t, nil)
-		if err := level0(l); err != nil {
+		if err := catchUpSlot0(l); err != nil {
 			t.Fatal(err)
 		}
 		s, answer := l.slot(0), make(chan uint64, 1)
@@ -157,7 +157,7 @@ func TestOutcomeFromADeposedLeader(t *testing.T) {
 }
 
 func FuzzSaved(f *testing.F) {
-	f.Add((&saved{level: on, used: true, member: "a/b", decision: 3}).encode())
+	f.Add((&saved{stage: on, used: true, identity: "a/b", decision: 3}).encode())
 	f.Add([]byte("\ufeffheld false a/b 1\r\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if s, err := decodeSaved(data); err == nil {
@@ -186,7 +186,7 @@ func FuzzHandle(f *testing.F) {
 	f.Fuzz(func(t *testing.T, message []byte) {
 		synctest.Test(t, func(t *testing.T) {
 			l, answered := startAlone(t, nil), make(chan struct{})
-			if err := level0(l); err != nil {
+			if err := catchUpSlot0(l); err != nil {
 				t.Fatal(err)
 			}
 			l.Handle(ring.ID{2}, message, func([]byte, error) { close(answered) })

@@ -27,15 +27,16 @@ const (
 	claimBytes = 80
 )
 
-// reason is what a move knows of its job.
+// reason describes the job that a move is made for.
 type reason struct {
 	replaced uint64 // see Log.Sync
-	syncs    bool   // it is that of a plain write, whose value the log must take whatever its timestamp is
-	settles  bool   // its own write can settle the claims of keys that have no plain record
+	syncs    bool   // the job follows a plain write, whose value the log must take whatever its timestamp is
+	settles  bool   // the job's write can settle the claims of keys that have no plain record
 }
 
-// move returns what moves keys to the log for the first job of a queue: see slotlog.Claim. No job runs meanwhile.
-func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
+// move returns the action that moves keys to the log for the first job of a queue: see slotlog.Claim. No job runs
+// meanwhile.
+func (s *slot) move(l *leadership, j *Job, keys []engine.Key) action {
 	s.preparing = true
 	j.moves++
 	why := reason{settles: j.writes && j.moves == 1}
@@ -43,7 +44,7 @@ func (s *slot) move(l *leadership, j *Job, keys []engine.Key) turn {
 		why.replaced, why.syncs = j.arg, true
 	}
 	keys, needed := s.keysAhead(j, keys)
-	return turnFunc(func() {
+	return actionFunc(func() {
 		s.l.inline(func(t task.Tasks) {
 			var err error
 			for from := 0; from < len(keys) && err == nil; from += moveKeys {
@@ -169,17 +170,18 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 			all[i].Plain = record.Merge(&all[i].Plain, &found[i])
 		}
 	}
-	return errRestless
+	return errMoveFailed
 }
 
-// apply stores changes and the state that follows. The caller must have the turn.
+// apply stores changes and the state that follows. The caller must have acquired the slot.
 func (s *slot) apply(t task.Tasks, changes []byte, from, to slotlog.State) (replica.Applied, error) {
 	return await(t, func(done func(replica.Applied, error)) {
 		s.l.logged.Apply(&replica.Sent{Slot: s.n, Changes: changes, From: from, To: to, Done: applied(done)})
 	})
 }
 
-// store stores changes that the leader has encoded itself as the write of a journal. The caller must have the turn.
+// store stores changes that the leader has encoded itself as the write of a journal. The caller must have acquired the
+// slot.
 func (l *leadership) store(t task.Tasks, journal *replica.Journal, changes []byte) (replica.Applied, error) {
 	journal.Wrote, journal.Changes = true, changes
 	to := slotlog.State{Version: journal.Version, Promised: l.term}
@@ -201,7 +203,7 @@ func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool,
 	}
 	own, err := l.store(t, journal, changes)
 	if err != nil {
-		s.endTurn()
+		s.release()
 		return false, false, err
 	}
 	current = s.l.o.Store.Status().Current()
@@ -211,7 +213,7 @@ func (l *leadership) claim(t task.Tasks, changes []byte) (covered, current bool,
 		s.opened()
 		l.publish(j, journal)
 	})
-	if err == nil { // the plain values must not go before this node's part of the quorum is durable
+	if err == nil { // the plain values must not go before the claims are durable here
 		err = awaitErr(t, func(done func(error)) { s.l.commit(own.Pos, done) })
 	}
 	s.mu.Lock()
@@ -229,7 +231,7 @@ func (l *leadership) settle(t task.Tasks, keys []engine.Key, claims []slotlog.Cl
 	pos, err := await(t, func(done func(engine.Position, error)) { l.s.l.logged.Settle(keys, claims, replaced, journal, done) })
 	l.s.pos = max(l.s.pos, pos)
 	if err != nil {
-		l.s.endTurn()
+		l.s.release()
 		return err
 	}
 	if journal.Tidies() {

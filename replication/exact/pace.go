@@ -44,7 +44,7 @@ func (c *copying) urgent() bool {
 // hasCommand reports whether a queue has a job that does more than wait for the followers.
 func hasCommand(q *queue) bool {
 	for j := q.head; j != nil; j = j.next {
-		if j.op != opLevel {
+		if j.op != opCatchUp {
 			return true
 		}
 	}

@@ -84,7 +84,7 @@ func startPaced(t *testing.T, owners []ring.ID) *pacedCluster {
 		c.tasks.Close()
 		c.pass(time.Second)
 	})
-	c.level()
+	c.catchUp()
 	return c
 }
 
@@ -126,10 +126,10 @@ func (c *pacedCluster) write(n int) {
 	}
 }
 
-// level waits until the owners that can be reached have the leader's version.
-func (c *pacedCluster) level() {
+// catchUp waits until the owners that can be reached have the leader's version.
+func (c *pacedCluster) catchUp() {
 	ended := make(chan struct{})
-	c.logs[0].Level(pacedSlot, func(int, error) { close(ended) })
+	c.logs[0].CatchUp(pacedSlot, func(int, error) { close(ended) })
 	<-ended
 }
 
@@ -146,7 +146,7 @@ func (c *pacedCluster) follows(member int) bool {
 	return false
 }
 
-// TestCopiesObeyTheRates has member 2 lack 40 seconds' worth of the repair rate, and measures its copy. The last part
+// TestCopiesObeyTheRates has member 2 lack 40 seconds' worth of the repair rate, and measures its copy. The last piece
 // of up to 1 MB may be ahead of the rate.
 func TestCopiesObeyTheRates(t *testing.T) {
 	all, two := []ring.ID{{1}, {2}, {3}}, []ring.ID{{1}, {2}}
@@ -184,7 +184,7 @@ func TestCopiesObeyTheRates(t *testing.T) {
 					c.decide(2, owners, tt.next)
 				}
 				began := c.tasks.Now()
-				c.logs[0].Level(pacedSlot, func(int, error) {})
+				c.logs[0].CatchUp(pacedSlot, func(int, error) {})
 				for step := 0; !c.follows(2) && c.tasks.Now() < 5*time.Minute; step++ {
 					if step == 20 {
 						tt.meanwhile(c)

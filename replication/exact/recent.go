@@ -40,7 +40,7 @@ func (s *slot) remember(r *slotlog.Request) {
 	case n == 0:
 		s.recent = []chunk{{}}
 		s.keeps.Store(true)
-		s.haveWatched()
+		s.watchNextTick()
 	case len(s.recent[n-1].requests)+r.MaxSize() <= chunkBytes:
 		before = cap(s.recent[n-1].requests)
 	case r.MaxSize() > chunkBytes/2:

@@ -52,10 +52,10 @@ func TestWritesThatAllHave(t *testing.T) {
 	s := &slot{l: new(Log), recent: []chunk{{}}}
 	at := func(n uint64) slotlog.Version { return slotlog.Version{Term: 1, N: n} }
 	for n := range uint64(2000) {
-		level := max(n, open) - open
-		s.remember(&slotlog.Request{Kind: slotlog.Append, Before: at(n), Version: at(n + 1), Level: level, Body: make([]byte, 3000)})
-		if _, ok := between(s.recent, at(level), at(n+1)); !ok {
-			t.Fatalf("the writes from %d to %d are not there", level, n+1)
+		stored := max(n, open) - open
+		s.remember(&slotlog.Request{Kind: slotlog.Append, Before: at(n), Version: at(n + 1), Level: stored, Body: make([]byte, 3000)})
+		if _, ok := between(s.recent, at(stored), at(n+1)); !ok {
+			t.Fatalf("the writes from %d to %d are not there", stored, n+1)
 		}
 		if kept := s.l.kept.Load(); kept > open*3100+3*chunkBytes {
 			t.Fatalf("%d bytes are kept", kept)
@@ -63,7 +63,7 @@ func TestWritesThatAllHave(t *testing.T) {
 	}
 }
 
-func TestLevel(t *testing.T) {
+func TestStoredByAll(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		seq, n   uint64
@@ -75,8 +75,8 @@ func TestLevel(t *testing.T) {
 		{"most messages were reads", 1000, 5, [2]uint64{999, 2}, 0},
 	} {
 		l := leadership{seq: tt.seq, followers: []follower{{accepted: tt.accepted[0]}, {accepted: tt.accepted[1]}}}
-		if got := l.level(tt.n); got != tt.want {
-			t.Errorf("%s: the level is %d, want %d", tt.name, got, tt.want)
+		if got := l.storedByAll(tt.n); got != tt.want {
+			t.Errorf("%s: the number is %d, want %d", tt.name, got, tt.want)
 		}
 	}
 }

@@ -19,18 +19,18 @@ type Batch struct {
 
 	l       *Log
 	id      batchID
-	inOrder bool                    // the logs are on, so a command that looks first goes straight there
+	inOrder bool                    // the logs are on, so a read-modify-write command goes straight there
 	refused atomic.Bool             // no more of its jobs may run
 	via     atomic.Pointer[ring.ID] // the owner that leads instead
 	results [][]byte                // encoded
 	pos     []engine.Position
 	left    atomic.Int32
 
-	// The turn of the slot guards these three: see foresee.
-	foreseen int // jobs
-	term     slotlog.Term
-	early    []byte
-	answered atomic.Bool // early
+	// Only a job that has acquired the slot uses these three: see noteEarly.
+	earlyResults int // jobs
+	term         slotlog.Term
+	early        []byte
+	answered     atomic.Bool // early
 
 	// Log.mu guards the fields below.
 	answer func([]byte, error) // of the call that waits; nil: there is none
@@ -130,7 +130,7 @@ func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 		return
 	}
 	keys, ok := keysOf(slot, words)
-	if !ok || (len(keys) == 0) != (o == opLevel || o == opOutcome) {
+	if !ok || (len(keys) == 0) != (o == opCatchUp || o == opOutcome) {
 		b.ended(i, result{}, slotlog.ErrFormat)
 		return
 	}
@@ -197,16 +197,16 @@ func (b *Batch) jobDone() {
 		}
 		b.l.mu.Lock()
 		b.out = out
-		b.sendPart()
+		b.sendPiece()
 	})
 }
 
-// sendPart answers the call that waits, if there is one. The caller must hold Log.mu, which sendPart releases.
-func (b *Batch) sendPart() {
-	answer, part := b.answer, b.out[:min(len(b.out), outcomePart)]
+// sendPiece answers the call that waits, if there is one. The caller must hold Log.mu, which sendPiece releases.
+func (b *Batch) sendPiece() {
+	answer, piece := b.answer, b.out[:min(len(b.out), outcomePiece)]
 	var last byte
 	if answer != nil {
-		b.answer, b.out, b.since = nil, b.out[len(part):], b.l.ticks.Load()
+		b.answer, b.out, b.since = nil, b.out[len(piece):], b.l.ticks.Load()
 		if len(b.out) == 0 {
 			last = 1
 			delete(b.l.batches, b.id)
@@ -214,7 +214,7 @@ func (b *Batch) sendPart() {
 	}
 	b.l.mu.Unlock()
 	if answer != nil {
-		answer(append([]byte{kindRun, version, last}, part...), nil)
+		answer(append([]byte{kindRun, version, last}, piece...), nil)
 	}
 }
 
@@ -228,7 +228,7 @@ func (l *Log) serveAwait(from ring.ID, r *slotlog.Reader, answer func([]byte, er
 		answer(nil, errNoBatch)
 	case b.out != nil:
 		b.answer = answer
-		b.sendPart()
+		b.sendPiece()
 	default:
 		b.answer, b.since = answer, l.ticks.Load()
 		l.mu.Unlock()

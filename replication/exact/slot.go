@@ -13,8 +13,7 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// slot is this node's part in the log of one slot. Whoever has changed something calls drive, which does what has
-// become possible.
+// slot is this node's state of the log of one slot. Each change of it must be followed by drive.
 type slot struct {
 	l     *Log
 	n     uint16
@@ -25,7 +24,7 @@ type slot struct {
 
 	likely atomic.Pointer[leadership] // lead, for Prefetch
 
-	// The turn guards these four.
+	// These four belong to the job, request or task that has acquired the slot.
 	tentative, undoable bool // for the journal of the running job
 
 	pos    engine.Position // of the last write here
@@ -40,20 +39,20 @@ type slot struct {
 	recent  []chunk
 	writing writing
 
-	driving bool   // a goroutine is in drive
-	busy    bool   // somebody has the turn
-	turns   []turn // those that wait for it, before all jobs
+	driving   bool     // a goroutine is in drive
+	acquired  bool     // a job, request or task may change the entries
+	acquirers []action // requests and tasks that wait to acquire the slot; they go before all jobs
 
 	// Jobs that other nodes have sent never wait for this node's own, because those may be waiting at these nodes.
 	own, sent  queue
-	ownFirst   bool // the two queues take turns
+	ownFirst   bool // the two queues alternate
 	lead       *leadership
-	preparing  bool  // a task elects or moves keys, or the slot pauses, so no job runs here
-	forwarding bool  // own jobs are at another node, or wait to be sent again
-	hope       *hope // their results have come early; may be nil
-	doubts     int   // tasks that find out what has become of own jobs
-	failures   int   // attempts in a row that have brought no job further
-	whole      bool  // the next election must wait for all owners
+	preparing  bool         // a task elects or moves keys, or the slot pauses, so no job runs here
+	forwarding bool         // own jobs are at another node, or wait to be sent again
+	early      *earlyAnswer // for the forwarded jobs; may be nil
+	doubts     int          // tasks that find out what has become of own jobs
+	failures   int          // attempts in a row that have brought no job further
+	needsAll   bool         // the next election must wait for all owners
 
 	// via is an owner that leads in place of the primary, up to the tick viaUntil. If this node is behind it, that
 	// holds until it has caught up.
@@ -63,15 +62,16 @@ type slot struct {
 	avoided  []ring.ID // owners that have refused the waiting jobs
 }
 
-// turn is something that needs the turn of a slot. It must call endTurn.
-type turn interface{ begin() }
+// action is work that was decided on with mu held, and begins without it. If the slot was acquired for an action, the
+// action must release it.
+type action interface{ begin() }
 
-type turnFunc func()
+type actionFunc func()
 
-func (f turnFunc) begin() { f() }
+func (f actionFunc) begin() { f() }
 
 const (
-	// maxSteps is the number of things that a goroutine does for a slot before it leaves the rest to a task.
+	// maxSteps is the number of actions that a goroutine begins for a slot before it leaves the rest to a task.
 	maxSteps = 1024
 	// viaTicks is how long an owner leads in place of the primary before that is asked again.
 	viaTicks = 3
@@ -91,32 +91,33 @@ func (s *slot) queueOf(j *Job) *queue {
 	return &s.own
 }
 
-// free reports whether the turn can be taken at once. The caller must hold mu.
-func (s *slot) free() bool { return !s.busy && !s.driving && len(s.turns) == 0 }
+// free reports whether the slot can be acquired at once. The caller must hold mu.
+func (s *slot) free() bool { return !s.acquired && !s.driving && len(s.acquirers) == 0 }
 
-// inTurn has x begin when it gets the turn.
-func (s *slot) inTurn(x turn) {
+// acquireFor acquires the slot for x, at once or later, and then begins x.
+func (s *slot) acquireFor(x action) {
 	s.mu.Lock()
 	if s.free() {
-		s.busy = true
+		s.acquired = true
 		s.mu.Unlock()
 		x.begin()
 		return
 	}
-	s.turns = append(s.turns, x)
+	s.acquirers = append(s.acquirers, x)
 	s.drive()
 }
 
-// takeTurn waits for the turn.
-func (s *slot) takeTurn(t task.Tasks) {
+// acquire waits until the calling task has acquired the slot.
+func (s *slot) acquire(t task.Tasks) {
 	got := t.NewSignal()
-	s.inTurn(turnFunc(got.Set))
+	s.acquireFor(actionFunc(got.Set))
 	got.Wait(context.Background(), -1)
 }
 
-func (s *slot) endTurn() {
+// release releases the slot, and drives on.
+func (s *slot) release() {
 	s.mu.Lock()
-	s.busy = false
+	s.acquired = false
 	s.drive()
 }
 
@@ -127,8 +128,8 @@ func (s *slot) change(f func()) {
 	s.drive()
 }
 
-// drive does what is possible. The caller must hold mu, which drive releases. If another goroutine is driving, or this
-// one further up its stack, the work is left to that.
+// drive begins actions until there are no more. The caller must hold mu, which drive releases. If another goroutine is
+// driving, or this one further up its stack, the work is left to that.
 func (s *slot) drive() {
 	if s.driving {
 		s.mu.Unlock()
@@ -150,8 +151,12 @@ func (s *slot) drive() {
 	s.l.goTask(func(task.Tasks) { s.change(func() { s.driving = false }) })
 }
 
-// next decides what to do next, or returns nil. Not everything that it returns has the turn.
-func (s *slot) next() turn {
+// next returns the next action, or nil if there is none for now. It acquires the slot for an action that changes
+// entries. The caller must hold mu.
+//
+// Jobs that have their quorum end first, even while the slot is acquired. Then follow a leader that must step down, the
+// acquirers, the tentative writes, and at last the waiting jobs.
+func (s *slot) next() action {
 	if l := s.lead; l != nil {
 		if l.window.open() {
 			if x := l.review(); x != nil {
@@ -162,21 +167,21 @@ func (s *slot) next() turn {
 			return x
 		}
 	}
-	if s.hope != nil && !s.busy {
-		if x := s.fulfil(); x != nil {
+	if s.early != nil && !s.acquired {
+		if x := s.confirmEarly(); x != nil {
 			return x
 		}
 	}
 	switch {
-	case s.busy:
+	case s.acquired:
 		return nil
 	case s.lead != nil && s.lead.ended:
 		return s.stepDown()
-	case len(s.turns) > 0:
-		x := s.turns[0]
-		s.turns[0], s.turns, s.busy = nil, s.turns[1:], true
+	case len(s.acquirers) > 0:
+		x := s.acquirers[0]
+		s.acquirers[0], s.acquirers, s.acquired = nil, s.acquirers[1:], true
 		return x
-	case s.lead != nil && s.lead.window.needsTurn():
+	case s.lead != nil && s.lead.window.needsTending():
 		return s.lead.tend()
 	case s.own.head == nil && s.sent.head == nil:
 		return nil
@@ -206,7 +211,7 @@ func (s *slot) next() turn {
 func (s *slot) usual(v *View, epoch uint64) bool {
 	l := s.lead
 	if l == nil || l.ended || s.sent.head != nil || l.full() || !s.via.IsZero() ||
-		s.forwarding || s.preparing || s.whole || s.doubts > 0 || s.avoided != nil {
+		s.forwarding || s.preparing || s.needsAll || s.doubts > 0 || s.avoided != nil {
 		return false
 	}
 	if l.checked != epoch && l.term.Decision() == v.Decision && v.Primary(s.n) == v.Self && s.target(v) == v.Self && l.reaches() {
@@ -216,7 +221,7 @@ func (s *slot) usual(v *View, epoch uint64) bool {
 }
 
 // nextOwn decides on the first of this node's own jobs.
-func (s *slot) nextOwn(v *View) turn {
+func (s *slot) nextOwn(v *View) action {
 	if s.own.head == nil || s.forwarding || s.doubts > 0 {
 		return nil
 	}
@@ -232,7 +237,7 @@ func (s *slot) nextOwn(v *View) turn {
 	case s.preparing || s.lead != nil && s.lead.own > 0: // the earlier ones must end first
 		return nil
 	}
-	switch err := s.l.maySwitchOn(v); err { // an older version would not say that it has done nothing
+	switch err := s.l.maySwitchOn(v); err { // 0.1.0 would not say that it has done nothing
 	case nil:
 		return s.forward(to)
 	case errRetry:
@@ -243,7 +248,7 @@ func (s *slot) nextOwn(v *View) turn {
 }
 
 // nextSent decides on the first job that another node has sent. It runs here, or not at all.
-func (s *slot) nextSent(v *View) turn {
+func (s *slot) nextSent(v *View) action {
 	j := s.sent.head
 	if j == nil {
 		return nil
@@ -282,15 +287,15 @@ func (s *slot) target(v *View) ring.ID {
 }
 
 // runHere decides on the first job of a queue, which this node is to run as the leader.
-func (s *slot) runHere(v *View, q *queue) turn {
+func (s *slot) runHere(v *View, q *queue) action {
 	l, j := s.lead, q.head
 	if s.preparing {
 		return nil
 	}
-	if j.op == opLevel && j.arg == 1 {
-		j.arg, s.whole = 0, true
+	if j.op == opCatchUp && j.arg == 1 {
+		j.arg, s.needsAll = 0, true
 	}
-	if l == nil || l.term.Decision() != v.Decision || s.whole {
+	if l == nil || l.term.Decision() != v.Decision || s.needsAll {
 		if l != nil && l.pending.head != nil {
 			return nil
 		}
@@ -298,7 +303,7 @@ func (s *slot) runHere(v *View, q *queue) turn {
 			return s.stepDown()
 		}
 		s.preparing = true
-		return turnFunc(func() { s.l.inline(func(t task.Tasks) { s.prepared(s.elect(t, v)) }) })
+		return actionFunc(func() { s.l.inline(func(t task.Tasks) { s.prepared(s.elect(t, v)) }) })
 	}
 	switch {
 	case !l.reaches():
@@ -313,26 +318,26 @@ func (s *slot) runHere(v *View, q *queue) turn {
 	return s.runFirst(q)
 }
 
-// runFirst gives the first job of a queue the turn, unless it must wait for tentative writes.
-func (s *slot) runFirst(q *queue) turn {
+// runFirst acquires the slot for the first job of a queue, unless that must wait for tentative writes.
+func (s *slot) runFirst(q *queue) action {
 	if w := &s.lead.window; w.open() && !q.head.followsTentative() {
 		w.drain(q)
 		return nil
 	}
-	s.giveTurn()
+	s.acquireForJob()
 	return (*jobStep)(q.pop())
 }
 
-// giveTurn takes the turn for a job. The caller must hold mu.
-func (s *slot) giveTurn() {
-	s.busy, s.failures, s.avoided = true, 0, nil
-	s.tentative, s.undoable = s.lead.mayAssume(), s.lead.window.open()
+// acquireForJob acquires the slot for a job. The caller must hold mu.
+func (s *slot) acquireForJob() {
+	s.acquired, s.failures, s.avoided = true, 0, nil
+	s.tentative, s.undoable = s.lead.allowsTentative(), s.lead.window.open()
 }
 
 // prepared ends an election.
 func (s *slot) prepared(err error) {
 	s.mu.Lock()
-	var x turn
+	var x action
 	s.preparing = false
 	switch {
 	case err == errRetry:
@@ -348,42 +353,42 @@ func (s *slot) prepared(err error) {
 	s.drive()
 }
 
-// pause sets a flag for a random time, which grows with each failure in a row.
-func (s *slot) pause(flag *bool) turn {
+// pause sets a flag, and returns the action that clears it after a random time, which grows with each failure in a row.
+func (s *slot) pause(flag *bool) action {
 	*flag = true
 	return s.later(func() { *flag = false })
 }
 
-// later counts a failure, and returns what makes a change after a pause.
-func (s *slot) later(change func()) turn {
+// later counts a failure, and returns the action that makes a change after a pause.
+func (s *slot) later(change func()) action {
 	s.failures++
 	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick()/2)
-	return turnFunc(func() {
+	return actionFunc(func() {
 		d := most/4 + time.Duration(s.l.o.Random()%uint64(most))
 		s.l.o.Tasks.After(d, func() { s.change(change) })
 	})
 }
 
 // failAll ends all waiting jobs.
-func (s *slot) failAll(err error) turn {
+func (s *slot) failAll(err error) action {
 	own, sent := s.own.take(anyJob), s.sent.take(anyJob)
-	return turnFunc(func() {
+	return actionFunc(func() {
 		own.end(err)
 		sent.end(err)
 	})
 }
 
-func ending(jobs queue, err error) turn { return turnFunc(func() { jobs.end(err) }) }
+func ending(jobs queue, err error) action { return actionFunc(func() { jobs.end(err) }) }
 
 // watch ends the jobs that have waited for too long. Those behind a long script may wait as long as it takes.
 func (s *slot) watch() {
 	now, closed := s.l.ticks.Load(), s.l.closed()
 	late := func(j *Job) bool { return closed || now-j.since > patience }
 	var own, sent, pending queue
-	var then turn
+	var then action
 	s.mu.Lock()
 	s.forget(now)
-	if s.busy || s.forwarding && s.failures == 0 {
+	if s.acquired || s.forwarding && s.failures == 0 {
 		for _, q := range []queue{s.own, s.sent} {
 			for j := q.head; j != nil; j = j.next {
 				j.since++
@@ -409,7 +414,7 @@ func (s *slot) watch() {
 	}
 }
 
-// restart resets the slot to a state. The caller must have the turn.
+// restart resets the slot to a state. The caller must have acquired the slot.
 func (s *slot) restart(state slotlog.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -417,11 +422,9 @@ func (s *slot) restart(state slotlog.State) {
 		s.lead.ended = true
 	}
 	s.state = state
-	s.asked = 0
-	s.highest = 0
+	s.asked, s.highest = 0, 0
 	s.copy = 0
-	s.via = ring.ID{}
-	s.behind = false
+	s.via, s.behind = ring.ID{}, false
 	s.forget(-1)
 	s.discardLater()
 }

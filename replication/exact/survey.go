@@ -21,8 +21,8 @@ import (
 // A node asks the other members for their states of the slots that it shares with them: when something has changed,
 // until all is well, and now and then. Slots in use need no survey, because each write shows who is behind.
 //
-// A message of kindSurvey has the asker's level, its decision, the digest of its states, and its life. The answer has the
-// level, and one of the three verdicts below. A list has the slot and the state of each slot that was used or is lost.
+// A message of kindSurvey has the asker's stage, its decision, the digest of its states, and its life. The answer has the
+// stage, and one of the three verdicts below. A list has the slot and the state of each slot that was used or is lost.
 
 const (
 	otherRing = iota // the member uses another decision, or is not ready
@@ -111,7 +111,7 @@ func (l *Log) serveSurvey(from ring.ID, message []byte, answer func([]byte, erro
 
 // answerSurvey answers a message of kindSurvey.
 func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
-	theirs := level(r.Below(int(levels)))
+	theirs := stage(r.Below(int(stages)))
 	decision := r.Number()
 	digest := r.Fixed()
 	life := r.Fixed()
@@ -122,7 +122,7 @@ func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
 	l.lives[from] = life
 	l.mu.Unlock()
 	l.heard(from, theirs)
-	b, v := []byte{kindSurvey, version, byte(l.saved.Load().level)}, l.current()
+	b, v := []byte{kindSurvey, version, byte(l.saved.Load().stage)}, l.current()
 	if v == nil || v.Decision != decision {
 		return append(b, otherRing), nil
 	}
@@ -157,19 +157,23 @@ func (r *report) take(slot uint16) slotlog.State {
 	return slotlog.State{}
 }
 
+// unknownKindText is in the error with which version 0.1.0 answers a message of a kind that it does not know. Nothing
+// else identifies that version.
+const unknownKindText = "malformed message"
+
 // askSurvey asks a member for its states.
 func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)) {
 	states, digest := own, l.digest(v, own, id) // only the shared ones are compared
-	b := binary.AppendUvarint([]byte{kindSurvey, version, byte(l.saved.Load().level)}, v.Decision)
+	b := binary.AppendUvarint([]byte{kindSurvey, version, byte(l.saved.Load().stage)}, v.Decision)
 	b = appendFixed(b, digest, l.life.Load())
 	l.o.Transport.Start(id, 0, b, func(b []byte, err error) {
-		if err != nil && strings.Contains(err.Error(), "malformed message") { // what older versions say
+		if err != nil && strings.Contains(err.Error(), unknownKindText) {
 			l.heard(id, absent)
 			done(&report{id: id, ok: !l.On()})
 			return
 		}
 		r, err := open(kindSurvey, b, err)
-		theirs, verdict := level(r.Below(int(levels))), r.Below(verdicts)
+		theirs, verdict := stage(r.Below(int(stages))), r.Below(verdicts)
 		if verdict == listedStates {
 			states = make([]slotState, 0, len(own))
 		}
@@ -257,7 +261,7 @@ func (x *surveyor) work(v *View, t *todo) (begun bool) {
 	l := x.l
 	ended, began := l.o.Tasks.NewSignal(), l.o.Tasks.Now()
 	l.goTask(func(tasks task.Tasks) {
-		x.level(t.needs)
+		x.catchUp(t.needs)
 		x.dropAll(v, t.foreign)
 		x.working.Store(false)
 		ended.Set()
@@ -277,8 +281,8 @@ type todo struct {
 	awaited bool     // the change of the ring must wait for a slot that this node gains, or that loses a copy
 }
 
-// judge goes through all slots. The first report is this node's. Most slots have the owners and the states of the one
-// before, so it keeps what follows from those.
+// judge compares the owners' states of each slot. The first report is this node's. Most slots have the same owners and
+// states as the previous slot, so judge reuses its finding.
 func (x *surveyor) judge(v *View, reports []*report, found *standing) (t todo) {
 	var owners slotlog.Owners
 	var owning []*report
@@ -367,8 +371,8 @@ func (x *surveyor) ask(v *View, own []slotState, s *standing) (reports []*report
 	return reports
 }
 
-// level has the leaders of some slots bring their owners up to date.
-func (x *surveyor) level(needs []need) {
+// catchUp has the leaders of some slots bring their owners up to date.
+func (x *surveyor) catchUp(needs []need) {
 	l := x.l
 	_ = task.Each(l.ctx, l.o.Tasks, surveyWorkers, needs, func(_ context.Context, n need) error {
 		var renew uint64
@@ -376,7 +380,7 @@ func (x *surveyor) level(needs []need) {
 			renew = 1
 		}
 		err := awaitErr(l.o.Tasks, func(done func(error)) {
-			l.start(n.slot, l.newJob(opLevel, nil, renew, func(_ *Job, err error) { done(err) }))
+			l.start(n.slot, l.newJob(opCatchUp, nil, renew, func(_ *Job, err error) { done(err) }))
 		})
 		if err == ErrNoMajority { // other slots may have other owners
 			return nil
@@ -394,7 +398,7 @@ func (x *surveyor) dropAll(v *View, slots []uint16) {
 			continue
 		}
 		s := l.slot(n)
-		s.takeTurn(t)
+		s.acquire(t)
 		s.mu.Lock()
 		newer := s.state.Promised.Decision() > v.Decision || l.view.Load().Decision != v.Decision
 		s.mu.Unlock()
@@ -402,7 +406,7 @@ func (x *surveyor) dropAll(v *View, slots []uint16) {
 		if !newer {
 			err = s.drop(t, false)
 		}
-		s.endTurn()
+		s.release()
 		if err != nil {
 			l.o.Log.Warn("cannot drop the log of a slot that this node does not own; will retry", "slot", n, "err", err)
 			return

@@ -10,7 +10,7 @@ import (
 // TestSurveysAreAnsweredOffTheLoop keeps a slot locked, so that a look at all slots cannot end. Handle must return.
 func TestSurveysAreAnsweredOffTheLoop(t *testing.T) {
 	l := startAlone(t, nil)
-	if err := level0(l); err != nil {
+	if err := catchUpSlot0(l); err != nil {
 		t.Fatal(err)
 	}
 	returned, answered := make(chan struct{}), make(chan error, 1)

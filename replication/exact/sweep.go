@@ -31,7 +31,7 @@ func (l *Log) sweepLoop() {
 		if v == nil || !l.On() {
 			continue
 		}
-		if l.apart(v) {
+		if l.mayLackPlainWrites(v) {
 			l.logged.KeepDeletions(now)
 		}
 		if e := l.epoch.Load(); e != epoch || round%surveyTicks == 0 { // this node may have become their primary
@@ -61,8 +61,8 @@ func (l *Log) sweepLoop() {
 	}
 }
 
-// apart reports whether other members may have plain writes that this node has not got.
-func (l *Log) apart(v *View) bool {
+// mayLackPlainWrites reports whether other members may have plain writes that this node has not got.
+func (l *Log) mayLackPlainWrites(v *View) bool {
 	away := func(id ring.ID) bool { return !l.up(v, id) }
 	return !l.o.Store.Status().Current() || slices.ContainsFunc(v.Members, away)
 }
@@ -163,7 +163,7 @@ func (l *Log) Clear(slot uint16, database uint8) (n int64, err error) {
 		return 0, nil
 	}
 	s, t := l.slot(slot), l.o.Tasks
-	if _, err := await(t, func(done func(int, error)) { l.Level(slot, done) }); err != nil { // so this node knows the keys
+	if _, err := await(t, func(done func(int, error)) { l.CatchUp(slot, done) }); err != nil { // so this node knows the keys
 		return 0, err
 	}
 	err = s.pages(t, replica.SpaceOf(database), func(items []replica.Item) error {
@@ -179,7 +179,7 @@ func (l *Log) Clear(slot uint16, database uint8) (n int64, err error) {
 }
 
 // drop removes this node's copy of a slot's log. If keep is set, it keeps the data as the first version of a new log.
-// The caller must have the turn.
+// The caller must have acquired the slot.
 func (s *slot) drop(t task.Tasks, keep bool) error {
 	err := s.endBackout(t, keep)
 	if err != nil {

@@ -12,46 +12,46 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// The logs are off until all members have them, because older versions do not know that a key can be logged. Once they
-// are on, the data directories have a format that those versions refuse. So a cluster that was upgraded switches them
+// The logs are off until all members have them, because version 0.1.0 does not know that a key can be logged. Once they
+// are on, the data directories have a format that 0.1.0 refuses. So a cluster that was upgraded switches them
 // on only when a command needs them, and can be downgraded until then. A new one also does so for commands on strings.
 
-// level says how far a member is with that.
-type level uint8
+// stage says how far a member is on the way to using the logs.
+type stage uint8
 
 const (
-	unknown level = iota
-	absent        // its version has no logs
-	held          // its directory is from such a version
-	willing
-	on
-	levels
+	unknown stage = iota
+	absent        // it runs version 0.1.0
+	held          // its directory is from 0.1.0, so it keeps strings out of the logs
+	willing       // it switches the logs on for strings, too
+	on            // it uses the logs
+	stages
 )
 
-var levelNames = [levels]string{held: "held", willing: "willing", on: "on"}
+var stageNames = [stages]string{held: "held", willing: "willing", on: "on"}
 
 // saved is what the Keeper has, as one line: its fields, separated by spaces.
 type saved struct {
-	level    level
+	stage    stage
 	used     bool   // the logs have been on in this directory
-	member   string // the cluster and this node in it; "": none yet
+	identity string // the cluster and this node in it; "": none yet
 	decision uint64 // this node promises nothing by older ones
 }
 
-func memberOf(v *View) string { return v.Cluster.String() + "/" + v.Self.String() }
+func identityOf(v *View) string { return v.Cluster.String() + "/" + v.Self.String() }
 
 func (s *saved) encode() []byte {
-	return fmt.Appendf(nil, "%s %t %s %d\n", levelNames[s.level], s.used, s.member, s.decision)
+	return fmt.Appendf(nil, "%s %t %s %d\n", stageNames[s.stage], s.used, s.identity, s.decision)
 }
 
 func decodeSaved(b []byte) (s saved, err error) {
 	var name string
-	_, err = fmt.Sscanf(strings.TrimSpace(string(b)), "%s %t %s %d", &name, &s.used, &s.member, &s.decision)
-	i := slices.Index(levelNames[:], name)
+	_, err = fmt.Sscanf(strings.TrimSpace(string(b)), "%s %t %s %d", &name, &s.used, &s.identity, &s.decision)
+	i := slices.Index(stageNames[:], name)
 	if err != nil || i < int(held) {
 		return saved{}, fmt.Errorf("%.100q is no state of the logs", b)
 	}
-	s.level = level(i)
+	s.stage = stage(i)
 	return s, nil
 }
 
@@ -66,9 +66,9 @@ func Used(kept []byte) (bool, error) {
 
 // load reads the Keeper. It reports whether the directory may have lost something, whatever Options.Lost says.
 func (l *Log) load() (lost bool) {
-	s, member := saved{level: willing}, l.o.Upgraded
+	s, wasMember := saved{stage: willing}, l.o.Upgraded
 	if l.o.Upgraded {
-		s.level = held
+		s.stage = held
 	}
 	if l.o.Keeper != nil {
 		b, err := l.o.Keeper.Load()
@@ -76,7 +76,7 @@ func (l *Log) load() (lost bool) {
 			var kept saved
 			kept, err = decodeSaved(b)
 			if err == nil {
-				s, member = kept, true
+				s, wasMember = kept, true
 			}
 		}
 		lost = err != nil
@@ -85,17 +85,17 @@ func (l *Log) load() (lost bool) {
 		}
 	}
 	if l.o.Needed {
-		s.level = max(s.level, willing)
+		s.stage = max(s.stage, willing)
 	}
 	l.saved.Store(&s)
 	// Repair asks whether a directory is an old copy only if it has entries.
-	return lost || member && l.o.Store.Stats().Keys == 0
+	return lost || wasMember && l.o.Store.Stats().Keys == 0
 }
 
 // On reports whether the logs are in use.
-func (l *Log) On() bool { return l.saved.Load().level == on }
+func (l *Log) On() bool { return l.saved.Load().stage == on }
 
-// TakesStrings reports whether commands on strings that look before they write must use the logs.
+// TakesStrings reports whether read-modify-write commands on strings must use the logs.
 func (l *Log) TakesStrings() bool { return l.On() || l.agreed.Load() }
 
 // Excludes reports whether a member must get nothing from this node, because it does not know the logs that are in use.
@@ -123,9 +123,9 @@ func (l *Log) maySwitchOn(v *View) error {
 	defer l.mu.Unlock()
 	var err error
 	for _, id := range v.Members {
-		switch level := l.levels[id]; {
-		case id == v.Self || level > absent:
-		case level == absent:
+		switch reached := l.stages[id]; {
+		case id == v.Self || reached > absent:
+		case reached == absent:
 			return &Error{fmt.Sprintf("ERR this command works when all members are upgraded; %s runs an older version", id)}
 		case !l.up(v, id):
 			err = &Error{fmt.Sprintf("CLUSTERDOWN member %s must answer once before the first command of this kind, "+
@@ -137,16 +137,16 @@ func (l *Log) maySwitchOn(v *View) error {
 	return err
 }
 
-// heard notes the level of a member.
-func (l *Log) heard(id ring.ID, level level) {
+// heard notes the stage of a member.
+func (l *Log) heard(id ring.ID, reached stage) {
 	l.mu.Lock()
-	before := l.levels[id]
-	l.levels[id] = level
+	before := l.stages[id]
+	l.stages[id] = reached
 	l.mu.Unlock()
-	if level == on {
+	if reached == on {
 		l.usable()
 	}
-	if level == before {
+	if reached == before {
 		return
 	}
 	l.agree()
@@ -155,7 +155,7 @@ func (l *Log) heard(id ring.ID, level level) {
 	}
 }
 
-// agree sums up the levels of the members.
+// agree sums up the stages of the members.
 func (l *Log) agree() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -163,12 +163,12 @@ func (l *Log) agree() {
 	if v == nil {
 		return
 	}
-	agreed, old := l.saved.Load().level >= willing, []ring.ID(nil)
+	agreed, old := l.saved.Load().stage >= willing, []ring.ID(nil)
 	for _, id := range v.Members {
 		// If strings need the logs, they must wait for a member that has not answered yet: see maySwitchOn.
-		awaited := l.o.Needed && l.levels[id] == unknown && !l.up(v, id)
-		agreed = agreed && (id == v.Self || l.levels[id] >= willing || awaited)
-		if l.levels[id] == absent {
+		awaited := l.o.Needed && l.stages[id] == unknown && !l.up(v, id)
+		agreed = agreed && (id == v.Self || l.stages[id] >= willing || awaited)
+		if l.stages[id] == absent {
 			old = append(old, id)
 		}
 	}
@@ -188,34 +188,34 @@ func (l *Log) prepare() {
 		if l.o.Tasks.Now() < l.loadAt {
 			return
 		}
-		if err := l.loadStates(v, s.member); err != nil {
+		if err := l.loadStates(v, s.identity); err != nil {
 			l.o.Log.Error("cannot load the logs of the slots", "err", err)
 			l.loadAt = l.o.Tasks.Now() + loadPause
 			return
 		}
 	}
-	if s.member != memberOf(v) {
-		if s.member != "" && s.level == on && !v.Alone {
-			s.level = willing
+	if s.identity != identityOf(v) {
+		if s.identity != "" && s.stage == on && !v.Alone {
+			s.stage = willing
 			l.wanted.Store(false)
 		}
-		s.member, s.decision = memberOf(v), 0
+		s.identity, s.decision = identityOf(v), 0
 	}
 	s.decision = max(s.decision, v.Decision)
 	if l.wanted.Load() {
-		s.level, s.used = on, true
+		s.stage, s.used = on, true
 	}
 	if s != *was {
 		if l.o.Keeper != nil && l.o.Keeper.Save(s.encode()) != nil {
 			return // the next tick tries again; the directory's failure is logged elsewhere
 		}
 		l.saved.Store(&s)
-		if s.level == on && was.level != on {
+		if s.stage == on && was.stage != on {
 			l.o.Log.Info("the logs of the slots are in use: version 0.1.0 can no longer be a member")
 			l.o.Store.Status().SetUnsure(l.Lost())
 		}
 	}
-	if loads && memberOf(l.view.Load()) == s.member {
+	if loads && identityOf(l.view.Load()) == s.identity {
 		l.ready.Store(true)
 	}
 	if loads || s != *was {
@@ -229,7 +229,7 @@ const loadPause = time.Second
 // loadStates loads the states of the slots. If they are from another membership than that of the view, their terms mean
 // nothing here. A node that has founded this cluster then keeps the entries. Any other node has their keys set aside, and
 // drops them.
-func (l *Log) loadStates(v *View, member string) error {
+func (l *Log) loadStates(v *View, identity string) error {
 	t := l.o.Tasks
 	var foreign []*slot
 	for n := range uint16(engine.Slots) {
@@ -237,29 +237,29 @@ func (l *Log) loadStates(v *View, member string) error {
 			continue
 		}
 		s := l.slot(n)
-		s.takeTurn(t)
+		s.acquire(t)
 		state, err := s.storedState(t)
 		if err == nil {
 			s.restart(state)
 			err = s.loadBackout(t, state)
 		}
-		s.endTurn()
+		s.release()
 		if err != nil {
 			return err
 		}
-		if member != "" && member != memberOf(v) && state.Promised != 0 {
+		if identity != "" && identity != identityOf(v) && state.Promised != 0 {
 			foreign = append(foreign, s)
 		}
 	}
 	if len(foreign) > 0 && !v.Alone && l.o.SetAside != nil {
-		if err := l.setAside(foreign, member); err != nil {
+		if err := l.setAside(foreign, identity); err != nil {
 			return fmt.Errorf("the keys of the former cluster cannot be set aside: %w", err)
 		}
 	}
 	for _, s := range foreign {
-		s.takeTurn(t)
+		s.acquire(t)
 		err := s.drop(t, v.Alone)
-		s.endTurn()
+		s.release()
 		if err != nil {
 			return err
 		}
@@ -272,9 +272,9 @@ func (l *Log) loadStates(v *View, member string) error {
 func (l *Log) setAside(foreign []*slot, former string) error {
 	t := l.o.Tasks
 	for _, s := range foreign {
-		s.takeTurn(t)
+		s.acquire(t)
 		err := s.endBackout(t, true)
-		s.endTurn()
+		s.release()
 		if err != nil {
 			return err
 		}
@@ -288,7 +288,7 @@ func (l *Log) BelongsTo(cluster, self ring.ID) bool {
 	return v != nil && v.Cluster == cluster && v.Self == self && l.ready.Load()
 }
 
-// storedState returns the state that belongs to the entries. The caller must have the turn.
+// storedState returns the state that belongs to the entries. The caller must have acquired the slot.
 func (s *slot) storedState(t task.Tasks) (slotlog.State, error) {
 	if s.l.logged.KeepsStates() {
 		return await(t, func(done func(slotlog.State, error)) { s.l.logged.State(s.n, done) })

@@ -29,15 +29,15 @@ func TestHalfACopyIsNotSetAside(t *testing.T) {
 		complete := slotlog.State{Version: slotlog.Version{Term: 5, N: 1}, Promised: 5}
 		half := complete
 		half.Incomplete = true
-		part := slotlog.AppendRemoval(put("new"), space, []byte("old"))
-		s.takeTurn(tasks)
+		piece := slotlog.AppendRemoval(put("new"), space, []byte("old"))
+		s.acquire(tasks)
 		_, err := s.apply(tasks, put("old"), slotlog.State{}, complete)
 		must(err)
-		must(s.saveReplaced(tasks, complete, part))
-		_, err = s.apply(tasks, part, complete, half)
+		must(s.saveReplaced(tasks, complete, piece))
+		_, err = s.apply(tasks, piece, complete, half)
 		must(err)
 		s.change(func() { s.state = half })
-		s.endTurn()
+		s.release()
 
 		var names []string
 		l.o.SetAside = func(context.Context, string) error {

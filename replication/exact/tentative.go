@@ -25,8 +25,8 @@ const (
 	maxWindowBytes = 4 << 20
 	// The notices of confirmed writes are removed with the next tick, or when there are maxNotices.
 	maxNotices = 16
-	// waryTicks is how long a node makes no tentative writes after it has undone one.
-	waryTicks = 5
+	// tentativePauseTicks is how long a node makes no tentative writes after it has undone one.
+	tentativePauseTicks = 5
 )
 
 // window is the writes of a leader from the first tentative one that is not confirmed. The slot's lock guards it.
@@ -67,7 +67,8 @@ func (w *window) full() bool {
 // holds reports whether the job of a message must wait for the window.
 func (w *window) holds(seq uint64) bool { return w.open() && seq >= w.writes[0].seq }
 
-// drain makes all jobs wait until the window is empty, because the first one of a queue must.
+// drain makes all jobs wait until the window is empty. It is called when the first job of q cannot follow a tentative
+// write.
 func (w *window) drain(q *queue) {
 	if w.open() {
 		w.waiting = q
@@ -79,11 +80,12 @@ func (j *Job) followsTentative() bool {
 	return j.op == opCommand && (j.Separate || !j.writes) || j.op == opLook
 }
 
-// mayAssume reports whether a write may be tentative. All owners must be there: one that is away may have taken plain
+// allowsTentative reports whether a write may be tentative. All owners must be there: one that is away may have taken plain
 // writes without a quorum, which a successor would put in place of later ones. The caller must hold mu.
-func (l *leadership) mayAssume() bool {
+func (l *leadership) allowsTentative() bool {
 	log := l.s.l
-	if len(l.followers) == 0 || l.owners.Second != nil || log.ticks.Load() < log.wary.Load() || !log.o.Store.Status().Current() {
+	if len(l.followers) == 0 || l.owners.Second != nil || log.ticks.Load() < log.tentativeFrom.Load() ||
+		!log.o.Store.Status().Current() {
 		return false
 	}
 	epoch := log.epoch.Load()
@@ -96,10 +98,10 @@ func (l *leadership) mayAssume() bool {
 	return true
 }
 
-// beWary pauses the tentative writes of all slots.
-func (l *Log) beWary() { l.wary.Store(l.ticks.Load() + waryTicks) }
+// pauseTentative pauses the tentative writes of all slots.
+func (l *Log) pauseTentative() { l.tentativeFrom.Store(l.ticks.Load() + tentativePauseTicks) }
 
-// enter adds the write of the last message to the window, if it belongs there. The caller must have the turn, and
+// enter adds the write of the last message to the window, if it belongs there. The caller must have acquired the slot, and
 // hold mu.
 func (l *leadership) enter(journal *replica.Journal) {
 	w := &l.window
@@ -140,9 +142,9 @@ func (l *leadership) judge(x *undoable) (counts, known bool) {
 	return false, x.denied || !l.enough(func(f *follower) bool { return covers(f) || f.streams && f.accepted < x.seq })
 }
 
-// review removes the writes from the window that have turned out to count. It returns what waits for the disk, or nil. The
-// caller must hold mu.
-func (l *leadership) review() (then turn) {
+// review removes the writes from the window that have turned out to count. It returns the action that waits for the
+// disk, or nil. The caller must hold mu.
+func (l *leadership) review() (then action) {
 	w, n := &l.window, 0
 	for ; n < len(w.writes) && !w.failed; n++ {
 		x := &w.writes[n]
@@ -167,14 +169,14 @@ func (l *leadership) review() (then turn) {
 	return then
 }
 
-// awaitDisk returns what notes when a position is durable, or nil if that is under way. The caller must hold mu.
-func (l *leadership) awaitDisk(pos engine.Position) turn {
+// awaitDisk returns the action that notes when a position is durable, or nil if that is under way. The caller must hold mu.
+func (l *leadership) awaitDisk(pos engine.Position) action {
 	w := &l.window
 	if w.syncing {
 		return nil
 	}
 	w.syncing = true
-	return turnFunc(func() {
+	return actionFunc(func() {
 		l.s.l.commit(pos, func(err error) {
 			l.s.change(func() {
 				if err != nil {
@@ -187,13 +189,13 @@ func (l *leadership) awaitDisk(pos engine.Position) turn {
 	})
 }
 
-// needsTurn reports whether tend has something to do.
-func (w *window) needsTurn() bool { return w.failed || w.due || len(w.confirmed) >= maxNotices }
+// needsTending reports whether tend has something to do.
+func (w *window) needsTending() bool { return w.failed || w.due || len(w.confirmed) >= maxNotices }
 
-// tend takes the turn, and returns what undoes the window or removes notices. The caller must hold mu.
-func (l *leadership) tend() turn {
+// tend acquires the slot, and returns the action that undoes the window or removes notices. The caller must hold mu.
+func (l *leadership) tend() action {
 	s, w := l.s, &l.window
-	s.busy = true
+	s.acquired = true
 	if !w.failed {
 		writes := w.confirmed
 		if w.due && !w.open() {
@@ -201,17 +203,17 @@ func (l *leadership) tend() turn {
 		}
 		w.confirmed, w.due = nil, false
 		s.notices.Store(w.open())
-		return turnFunc(func() { l.confirm(writes) })
+		return actionFunc(func() { l.removeNotices(writes) })
 	}
 	undos := make([][]byte, len(w.writes))
 	for i := range undos {
 		undos[i] = w.writes[i].undo
 	}
-	s.l.beWary()
-	return turnFunc(func() { s.l.inline(func(t task.Tasks) { l.undo(t, replica.Undo(undos)) }) })
+	s.l.pauseTentative()
+	return actionFunc(func() { s.l.inline(func(t task.Tasks) { l.undo(t, replica.Undo(undos)) }) })
 }
 
-// undo makes the write that undoes the window, and ends the term and the turn.
+// undo makes the write that undoes the window, and ends the term, and releases the slot.
 func (l *leadership) undo(t task.Tasks, changes []byte) {
 	s, journal := l.s, l.journal(anySize)
 	own, err := l.store(t, &journal, changes)
@@ -224,20 +226,20 @@ func (l *leadership) undo(t task.Tasks, changes []byte) {
 	l.wrote(&journal, own.Pos, err)
 }
 
-// confirm removes the notices of some writes, and ends the turn.
-func (l *leadership) confirm(writes []uint64) {
+// removeNotices removes the notices of some writes, and releases the slot.
+func (l *leadership) removeNotices(writes []uint64) {
 	journal := l.journal(anySize)
 	l.s.l.logged.Confirm(l.s.n, writes, &journal, func(pos engine.Position, err error) { l.wrote(&journal, pos, err) })
 }
 
-// wrote sends a write that no job waits for, and ends the turn. If it has failed, it is left to the next term.
+// wrote sends a write that no job waits for, and releases the slot. If it has failed, it is left to the next term.
 func (l *leadership) wrote(journal *replica.Journal, pos engine.Position, err error) {
 	l.s.pos = max(l.s.pos, pos)
 	if err == nil {
 		l.publish(nil, journal)
 		return
 	}
-	l.s.change(func() { l.ended, l.s.busy = true, false })
+	l.s.change(func() { l.ended, l.s.acquired = true, false })
 }
 
 // reclaim has the keys of the tentative writes of earlier terms moved before their next use. No job may run before.
@@ -266,11 +268,11 @@ func (l *leadership) reclaim(t task.Tasks) error {
 	})
 }
 
-// counted says what has become of a deposed leader's writes, if those up to inLog are in the log. Those up to sure count,
-// those after end do not, and the others are in doubt.
+// counted sorts the writes of a deposed leader by their numbers. inLog is the last one that its successor has. The writes
+// up to sure have taken effect, those after end have not, and those between are in doubt.
 func (s *slot) counted(t task.Tasks, w *window, inLog uint64) (sure, end uint64) {
 	if w.failed { // the jobs that run again must not fail likewise
-		s.l.beWary()
+		s.l.pauseTentative()
 	}
 	if !w.open() || w.writes[0].number > inLog || s.l.o.Faults.NoSecondLook {
 		return inLog, inLog

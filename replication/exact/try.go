@@ -15,7 +15,7 @@ type Replacer interface {
 // step may have decided.
 func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool {
 	s := l.slot(t.KeyAt(0).Slot)
-	if l.open.Load() >= maxOpen || !s.tryTurn() {
+	if l.open.Load() >= maxOpen || !s.tryAcquire() {
 		return false
 	}
 	*j = Job{}
@@ -24,7 +24,7 @@ func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool 
 	l.logged.Bind(t, t.Binding(step), &j.journal)
 	if !l.logged.Try(t) || t.Err() != nil || j.journal.TooLarge || j.journal.Unlogged != nil || j.journal.Waits {
 		s.buffer = nil
-		s.endTurn()
+		s.release()
 		return false
 	}
 	s.opened()
@@ -32,15 +32,15 @@ func (l *Log) Try(j *Job, t *replica.Txn, step replica.Step, end Replacer) bool 
 	return true
 }
 
-// tryTurn takes the turn for a command if no job waits, and all is well.
-func (s *slot) tryTurn() bool {
+// tryAcquire acquires the slot for a command if no job waits, and all is well.
+func (s *slot) tryAcquire() bool {
 	epoch, v := s.l.epoch.Load(), s.l.view.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.free() || s.own.head != nil || v == nil || !s.usual(v, epoch) || s.l.closed() {
 		return false
 	}
-	s.giveTurn()
+	s.acquireForJob()
 	return true
 }
 

@@ -73,9 +73,9 @@ func frameSum(header, payload []byte) uint32 {
 }
 
 const (
-	// firstPart is the memory that a payload gets at first. It grows as the bytes arrive, so a large length alone
+	// firstAllocation is the memory that a payload gets at first. It grows as the bytes arrive, so a large length alone
 	// takes no more.
-	firstPart = 64 << 10
+	firstAllocation = 64 << 10
 	// Payloads up to smallPayload share slabs of memory. A reference to one of them keeps its slab.
 	smallPayload = 1 << 10
 	slabSize     = 16 << 10
@@ -169,7 +169,7 @@ func (fr *frameReader) header() error {
 		}
 	}
 	if fr.size > smallPayload {
-		fr.payload = make([]byte, min(fr.size, firstPart))
+		fr.payload = make([]byte, min(fr.size, firstAllocation))
 		return nil
 	}
 	if len(fr.slab) < fr.size {

@@ -86,7 +86,7 @@ func TestPromisedLengthTakesNoMemory(t *testing.T) {
 		t.Errorf("error %v after %v allocations", err, got)
 	}
 	r := newFrameReader(bytes.NewReader(append(wire, make([]byte, 100)...)), 1<<31-1)
-	if _, err := r.next(); err == nil || len(r.payload) > firstPart {
+	if _, err := r.next(); err == nil || len(r.payload) > firstAllocation {
 		t.Errorf("payload of %d bytes, %v", len(r.payload), err)
 	}
 }

@@ -194,7 +194,7 @@ func TestShortestTimeout(t *testing.T) {
 			own, told, want time.Duration
 			cut             bool
 		}{
-			{2000, 0, 500, false}, // an older version
+			{2000, 0, 500, false}, // version 0.1.0
 			{2000, 3000, 2000, false},
 			{2000, 100, 100, false},
 			{2000, 100, 2000, true},

@@ -243,11 +243,7 @@ func appendPageRequest(dst []byte, p pageRequest) []byte {
 
 func readPageRequest(b []byte) (p pageRequest, err error) {
 	r := open(b, KindPage)
-	p.ring = r.ring()
-	p.slot = r.uint16()
-	p.from = r.uint64()
-	p.end = r.uint64()
-	p.most = r.uvarint()
+	p = pageRequest{ring: r.ring(), slot: r.uint16(), from: r.uint64(), end: r.uint64(), most: r.uvarint()}
 	r.expect(p.slot < engine.Slots && (p.end == 0 || p.end > p.from))
 	return p, r.end()
 }

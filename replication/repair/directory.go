@@ -67,7 +67,7 @@ func (r *Repair) openDirectory() {
 	case r.o.Store.Stats().Keys > 0:
 		r.o.Store.Seal(true)
 		d.trial = &trial{
-			mark: d.marks.own, tolerance: uint64(r.o.Quiet / tolerancePart / time.Millisecond),
+			mark: d.marks.own, tolerance: uint64(r.o.Quiet / toleranceDivisor / time.Millisecond),
 			grace: 2 * r.o.Timeout, patience: maxPatience, said: map[ring.ID]uint64{},
 		}
 	case !d.marks.rebuilding || d.damaged:
@@ -152,7 +152,7 @@ func (r *Repair) marksLoop() {
 		}
 		pause, failure := emptyPause, "cannot empty an old copy of the directory; make room, or start with an empty directory"
 		if err == nil {
-			pause, failure = r.o.Quiet/markPart, "cannot save the marks of the data directory; nothing is reaped meanwhile"
+			pause, failure = r.o.Quiet/markDivisor, "cannot save the marks of the data directory; nothing is reaped meanwhile"
 			err = r.mark()
 		}
 		if err != nil && r.ctx.Err() == nil && r.now()-logged > skipLogPause {
@@ -242,6 +242,6 @@ func (r *Repair) lookQuiet(l *layout) {
 	now := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	marked := r.o.Marks == nil || now-r.directory.savedAt <= r.o.Quiet/markPart*3/2
+	marked := r.o.Marks == nil || now-r.directory.savedAt <= r.o.Quiet/markDivisor*3/2
 	r.quiet.look(now, still && marked && !r.freshness.behind)
 }

@@ -264,9 +264,9 @@ func TestACopyOfAMomentAgo(t *testing.T) {
 		c.waitCurrent()
 		k, only := keyOf(slotA, 1), keyOf(slotA, 2)
 		c.set(only, "v", "c") // the last copy that there is
-		c.age(quiet / markPart)
+		c.age(quiet / markDivisor)
 		d := c.node('c').backup()
-		c.age(quiet / markPart * 3 / 2)
+		c.age(quiet / markDivisor * 3 / 2)
 		c.set(k, "v", "bc")
 		c.stop('c')
 		c.stop('b')

@@ -58,19 +58,19 @@ func (r *Repair) commit(pos engine.Position) error {
 // change runs a transaction and waits until it is durable. If the engine finds a damaged record, each key
 // gets its own transaction. first is the index in keys of the transaction's first key.
 func (r *Repair) change(mode engine.Mode, keys []engine.Key, decide func(t *replica.Records, first int)) error {
-	part := func(first, end int) error {
+	run := func(first, end int) error {
 		pos, err := r.transact(mode, keys[first:end], func(t *replica.Records) { decide(t, first) })
 		if err != nil {
 			return err
 		}
 		return r.commit(pos)
 	}
-	err := part(0, len(keys))
+	err := run(0, len(keys))
 	if len(keys) == 1 || !errors.Is(err, engine.ErrCorrupt) {
 		return err
 	}
 	for i := range keys {
-		if err := part(i, i+1); err != nil {
+		if err := run(i, i+1); err != nil {
 			return err
 		}
 	}

@@ -32,10 +32,10 @@ type marks struct {
 	rebuilding bool
 }
 
-// The times above as parts of Options.Quiet.
+// The times above as fractions of Options.Quiet.
 const (
-	markPart      = 6 // between two marks
-	tolerancePart = 3
+	markDivisor      = 6 // between two marks
+	toleranceDivisor = 3
 )
 
 // maxKnown bounds the members whose marks are stored.

@@ -51,7 +51,7 @@ const (
 
 // reapLoop reaps the slots that this node leads.
 func (r *Repair) reapLoop() {
-	for task.Pause(r.ctx, r.o.Tasks, min(reapPause, r.o.Quiet/markPart)) == nil {
+	for task.Pause(r.ctx, r.o.Tasks, min(reapPause, r.o.Quiet/markDivisor)) == nil {
 		l := r.layout.Load()
 		if l == nil || !l.member || r.o.Store.Sealed() {
 			continue

@@ -158,9 +158,9 @@ func (r *Repair) fetchSlots(t *takeover, id ring.ID, slots []uint16) (missing bo
 		}
 	}
 	for len(slots) > 0 {
-		part := slots[:min(len(slots), takeoverSlots)]
-		slots = slots[len(part):]
-		some, err := r.fetchPart(x, part, met)
+		group := slots[:min(len(slots), takeoverSlots)]
+		slots = slots[len(group):]
+		some, err := r.fetchGroup(x, group, met)
 		if err != nil {
 			return false, err
 		}
@@ -169,8 +169,8 @@ func (r *Repair) fetchSlots(t *takeover, id ring.ID, slots []uint16) (missing bo
 	return missing, nil
 }
 
-// fetchPart is fetchSlots for slots whose digests are compared together. It calls met for each slot that is equal.
-func (r *Repair) fetchPart(x *exchange, slots []uint16, met func(slot uint16)) (missing bool, err error) {
+// fetchGroup is fetchSlots for slots whose digests are compared together. It calls met for each slot that is equal.
+func (r *Repair) fetchGroup(x *exchange, slots []uint16, met func(slot uint16)) (missing bool, err error) {
 	apart, err := x.differing(slots)
 	if err != nil {
 		return false, err

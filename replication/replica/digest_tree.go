@@ -231,7 +231,7 @@ func (s *Store) counts(k *engine.Key, m engine.Meta) uint64 {
 	if s.damaged.has(k) {
 		return 0
 	}
-	return partOf(k, hashOf(&m))
+	return contributionOf(k, hashOf(&m))
 }
 
 // GroupDigest returns the digest of some slots. Equal data gives equal digests.

@@ -21,7 +21,7 @@ func BenchmarkDigestUpkeep(b *testing.B) {
 			k := engine.Key{Slot: 7}
 			for b.Loop() {
 				k.Hash += 0x9e3779b97f4a7c15
-				s.entryChanged(&k, entryState{}, entryState{part: k.Hash})
+				s.entryChanged(&k, entryState{}, entryState{contribution: k.Hash})
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func (w model) checkParts(t rapid.TB, s *Store, slot uint16) {
 		for _, l := range records {
 			for i := range Fan {
 				if c := p.Child(i); l.Key.Hash >= c.From && !c.ends(l.Key.Hash) {
-					want[i] ^= partOf(&l.Key, l.Hash)
+					want[i] ^= contributionOf(&l.Key, l.Hash)
 				}
 			}
 		}

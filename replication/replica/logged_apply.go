@@ -57,16 +57,19 @@ func (l *Logged) newApplier() *applier {
 		a = &applier{l: l}
 		a.eng.Step = a
 	}
-	a.parts = a.parts[:0]
+	a.reset()
+	return a
+}
+
+// reset empties the applier, and keeps its memory.
+func (a *applier) reset() {
+	a.writes = a.writes[:0]
 	a.changes = a.changes[:0]
-	a.eng.Keys = a.eng.Keys[:0]
-	a.eng.Mode = MetaOnly
 	a.tallies = a.tallies[:0]
 	a.rests = a.rests[:0]
-	a.sent = 0
-	a.size = 0
+	a.eng.Keys, a.eng.Mode = a.eng.Keys[:0], MetaOnly
+	a.sent, a.size = 0, 0
 	a.now = 0
-	return a
 }
 
 // Bounds of a transaction of Apply, unless it has only one write.
@@ -82,8 +85,8 @@ const keepEdited = 1 << 20
 type applier struct {
 	l       *Logged
 	eng     engine.Txn
-	parts   []appliedPart
-	changes []slotlog.Change // of all parts
+	writes  []appliedWrite
+	changes []slotlog.Change // of all writes
 	sent    int              // their bytes
 	size    int              // the bytes of their new values
 
@@ -93,9 +96,9 @@ type applier struct {
 	now     int64 // 0 until it is needed
 }
 
-// appliedPart is the part of one write in a transaction. Its keys are those of its changes, and perhaps the version and the
+// appliedWrite is one write of a transaction. Its keys are those of its changes, and perhaps the version and the
 // promise.
-type appliedPart struct {
+type appliedWrite struct {
 	*Sent
 	key, keys       int // the index of its first key, and their number
 	change, changes int // likewise
@@ -124,8 +127,8 @@ func (a *applier) add(w *Sent) bool {
 		}
 	}
 	a.l.used.Add(w.Slot)
-	a.parts = append(a.parts, appliedPart{})
-	p := &a.parts[len(a.parts)-1]
+	a.writes = append(a.writes, appliedWrite{})
+	p := &a.writes[len(a.writes)-1]
 	p.Sent = w
 	p.key = key
 	p.change = change
@@ -178,8 +181,8 @@ func inLogOf(slot uint16, space uint8) bool {
 // Decide implements engine.Step.
 func (a *applier) Decide(e *engine.Txn) {
 	a.values, a.rests = a.values[:0], a.rests[:0]
-	for i := range a.parts {
-		p, rests := &a.parts[i], len(a.rests)
+	for i := range a.writes {
+		p, rests := &a.writes[i], len(a.rests)
 		switch {
 		case p.malformed || a.decide(e, p):
 		case e.Again():
@@ -197,17 +200,17 @@ func (a *applier) Decide(e *engine.Txn) {
 	}
 }
 
-// stored yields the parts that have no error.
-func (a *applier) stored(yield func(*appliedPart) bool) {
-	for i := range a.parts {
-		if p := &a.parts[i]; p.result.Err == nil && !yield(p) {
+// stored yields the writes that have no error.
+func (a *applier) stored(yield func(*appliedWrite) bool) {
+	for i := range a.writes {
+		if p := &a.writes[i]; p.result.Err == nil && !yield(p) {
 			return
 		}
 	}
 }
 
-// decide decides on one part. It returns false if the part has failed, or if Decide must be called again.
-func (a *applier) decide(e *engine.Txn, p *appliedPart) (ok bool) {
+// decide decides on one write. It returns false if the write has failed, or if Decide must be called again.
+func (a *applier) decide(e *engine.Txn, p *appliedWrite) (ok bool) {
 	p.result, p.moving = Applied{}, false
 	for i := range p.changes {
 		if !a.change(e, p, &a.changes[p.change+i], p.key+i) {
@@ -227,7 +230,7 @@ func (a *applier) decide(e *engine.Txn, p *appliedPart) (ok bool) {
 }
 
 // change is decide for the change of key i.
-func (a *applier) change(e *engine.Txn, p *appliedPart, c *slotlog.Change, i int) (ok bool) {
+func (a *applier) change(e *engine.Txn, p *appliedWrite, c *slotlog.Change, i int) (ok bool) {
 	to := &e.New[i]
 	if c.Removes {
 		to.Action = engine.Delete
@@ -303,8 +306,8 @@ func (a *applier) Done(e *engine.Txn) {
 		a.failed(e)
 		return
 	}
-	for i := range a.parts {
-		a.parts[i].result.Pos = e.Pos
+	for i := range a.writes {
+		a.writes[i].result.Pos = e.Pos
 	}
 	a.report()
 	if len(a.rests) == 0 {
@@ -326,13 +329,13 @@ func (a *applier) failed(e *engine.Txn) {
 			a.l.store.uncount(&e.Keys[i], &tallies[0])
 		}
 	}
-	if len(a.parts) == 1 {
-		a.parts[0].result = Applied{Pos: e.Pos, Err: e.Err}
+	if len(a.writes) == 1 {
+		a.writes[0].result = Applied{Pos: e.Pos, Err: e.Err}
 		a.end()
 		return
 	}
-	for i := range a.parts {
-		a.l.Apply(a.parts[i].Sent)
+	for i := range a.writes {
+		a.l.Apply(a.writes[i].Sent)
 	}
 }
 
@@ -357,11 +360,11 @@ func (a *applier) report() {
 
 // end reports the results. a may be in use again then.
 func (a *applier) end() {
-	for i := range a.parts {
-		a.parts[i].Done.Applied(a.parts[i].result)
+	for i := range a.writes {
+		a.writes[i].Done.Applied(a.writes[i].result)
 	}
 	if cap(a.changes) <= keepKeys && cap(a.values) <= keepEdited {
-		clear(a.parts)
+		clear(a.writes)
 		clear(a.changes)
 		clear(a.rests)
 		clear(a.eng.Keys)

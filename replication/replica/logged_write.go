@@ -115,17 +115,22 @@ func (j *Journal) Tidy(done func()) { j.l.merge(j.rests, done) }
 // Tidies reports whether Tidy has anything to do.
 func (j *Journal) Tidies() bool { return j.Wrote && len(j.rests) > 0 }
 
-// begin is called at the start of Decide. It returns false if the step must not run.
-func (j *Journal) begin(t *Txn) bool {
+// reset forgets the results of an earlier run.
+func (j *Journal) reset() {
 	j.Wrote = false
 	j.TooLarge = false
+	j.Waits = false
+	j.stamped = false
 	j.Changes = j.Changes[:0]
 	j.Unlogged = nil
-	j.rests = nil
-	j.stamped = false
-	j.Waits = false
 	j.Notice = nil
 	j.Undo = nil
+	j.rests = nil
+}
+
+// begin is called at the start of Decide. It returns false if the step must not run.
+func (j *Journal) begin(t *Txn) bool {
+	j.reset()
 	j.keys = len(t.eng.Keys)
 	j.fresh = t.fresh[:0]
 	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {

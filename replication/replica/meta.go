@@ -174,10 +174,10 @@ func (s *Store) dueOf(m *engine.Meta) int64 {
 // entryState is the part of an entry's meta that the counters depend on. The zero entryState stands
 // for a missing entry.
 type entryState struct {
-	shown    int64
-	part     uint64 // contribution to the digest of its slot
-	siblings bool
-	long     bool
+	shown        int64
+	contribution uint64 // contribution to the digest of its slot
+	siblings     bool
+	long         bool
 }
 
 // stateOf returns the state of key k's entry. The digest depends only on metas, so that it can be
@@ -191,14 +191,14 @@ func (s *Store) stateOf(k *engine.Key, m *engine.Meta) (f entryState) {
 // setState is stateOf without a copy.
 func (s *Store) setState(f *entryState, k *engine.Key, m *engine.Meta) {
 	f.shown, f.siblings, f.long = decodeMeta(m)
-	f.part = 0
+	f.contribution = 0
 	if s.replicated {
-		f.part = partOf(k, hashOf(m))
+		f.contribution = contributionOf(k, hashOf(m))
 	}
 }
 
-// partOf returns the contribution of a record to the digest of its slot.
-func partOf(k *engine.Key, hash uint64) uint64 {
+// contributionOf returns the contribution of a record to the digest of its slot.
+func contributionOf(k *engine.Key, hash uint64) uint64 {
 	if hash == 0 {
 		return 0
 	}
@@ -221,9 +221,9 @@ func (s *Store) entryChanged(k *engine.Key, from, to entryState) {
 	if !isKeys(k.Space) {
 		return
 	}
-	if from.part != to.part {
+	if from.contribution != to.contribution {
 		s.use(regionOf(k))
-		s.countersOf(k).fold(k.Hash, from.part^to.part)
+		s.countersOf(k).fold(k.Hash, from.contribution^to.contribution)
 	}
 	if from.shown != to.shown {
 		s.updateCounters(regionOf(k), from.shown, to.shown)

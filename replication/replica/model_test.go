@@ -22,7 +22,7 @@ func (w model) check(b *harness, swept bool) {
 			b.t.Fatalf("%q is %+v (error %v), want %+v", key, got, err, want)
 		}
 		k := KeyOf([]byte(key))
-		digests[k.Slot] ^= partOf(&k, want.Vector.Hash())
+		digests[k.Slot] ^= contributionOf(&k, want.Vector.Hash())
 		counts[k.Slot]++
 		if want.Winner(b.ms) != nil {
 			live[key] = true

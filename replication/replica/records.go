@@ -165,7 +165,7 @@ func (r *Records) damage(i int) {
 	x, k := &r.recs[i], &r.eng.Keys[i]
 	x.state = unreadable
 	x.versioned.Vector, x.versioned.Values = x.versioned.Vector[:0], x.versioned.Values[:0]
-	if r.store.damage(k, r.store.stateOf(k, &r.eng.Old[i].Meta).part) {
+	if r.store.damage(k, r.store.stateOf(k, &r.eng.Old[i].Meta).contribution) {
 		r.found = append(r.found, *k)
 	}
 }

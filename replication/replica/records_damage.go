@@ -19,7 +19,7 @@ type damaged struct {
 	n  atomic.Int64 // number of damaged records; nearly always 0
 	mu struct {
 		sync.Mutex
-		parts map[damagedKey]uint64 // what the digest lacks for each record
+		missing map[damagedKey]uint64 // what the digest lacks for each record
 	}
 }
 
@@ -34,22 +34,22 @@ const maxDamaged = 16384
 
 // damage adds a record to the list. It returns false if the record is already on it. The caller
 // must have locked the key.
-func (s *Store) damage(k *engine.Key, part uint64) bool {
+func (s *Store) damage(k *engine.Key, contribution uint64) bool {
 	if !s.replicated {
 		return false
 	}
 	d, at := &s.damaged, damagedKey{k.Slot, k.Hash}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if _, known := d.mu.parts[at]; known || len(d.mu.parts) >= maxDamaged {
+	if _, known := d.mu.missing[at]; known || len(d.mu.missing) >= maxDamaged {
 		return false
 	}
-	if d.mu.parts == nil {
-		d.mu.parts = map[damagedKey]uint64{}
+	if d.mu.missing == nil {
+		d.mu.missing = map[damagedKey]uint64{}
 	}
-	d.mu.parts[at] = part
+	d.mu.missing[at] = contribution
 	d.n.Add(1)
-	s.slots[k.Slot].patch(k.Hash, part)
+	s.slots[k.Slot].patch(k.Hash, contribution)
 	return true
 }
 
@@ -62,10 +62,10 @@ func (s *Store) intact(k *engine.Key) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if part, known := d.mu.parts[at]; known {
-		delete(d.mu.parts, at)
+	if contribution, known := d.mu.missing[at]; known {
+		delete(d.mu.missing, at)
 		d.n.Add(-1)
-		s.slots[k.Slot].patch(k.Hash, part)
+		s.slots[k.Slot].patch(k.Hash, contribution)
 	}
 }
 
@@ -76,6 +76,6 @@ func (d *damaged) has(k *engine.Key) bool {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_, known := d.mu.parts[damagedKey{k.Slot, k.Hash}]
+	_, known := d.mu.missing[damagedKey{k.Slot, k.Hash}]
 	return known
 }

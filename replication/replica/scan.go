@@ -82,13 +82,13 @@ func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
 	if s.sealed.Load() {
 		return ErrSealed
 	}
-	parts, count, end := []*Store{s, s.logged.store}, v.count, uint64(0)
-	for _, part := range parts {
-		if v.hard || part.entries(r) <= int64(count-v.seen) {
+	stores, count, end := []*Store{s, s.logged.store}, v.count, uint64(0)
+	for _, store := range stores {
+		if v.hard || store.entries(r) <= int64(count-v.seen) {
 			continue
 		}
 		probe := visitor{now: v.now, count: count - v.seen, end: end, visit: func([]byte, record.Type) {}}
-		if err := part.visit(r, from, &probe, wait); err != nil {
+		if err := store.visit(r, from, &probe, wait); err != nil {
 			return err
 		}
 		if probe.more {
@@ -99,11 +99,11 @@ func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
 	if !v.hard {
 		v.count = math.MaxInt
 	}
-	for _, part := range parts {
-		if part.entries(r) == 0 {
+	for _, store := range stores {
+		if store.entries(r) == 0 {
 			continue
 		}
-		if err := part.visit(r, from, v, wait); err != nil {
+		if err := store.visit(r, from, v, wait); err != nil {
 			return err
 		}
 	}

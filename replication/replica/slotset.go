@@ -34,11 +34,11 @@ func (s *Store) regions(set *SlotSet, from int) iter.Seq[region] {
 			}
 		}
 	}
-	space, whole := uint8(0), set == nil || set.database > 0
+	space, all := uint8(0), set == nil || set.database > 0
 	switch {
 	case set == nil:
 		space = s.ordered().space(0)
-	case whole:
+	case all:
 		space = s.ordered().space(set.database)
 	}
 	return func(yield func(region) bool) {
@@ -47,7 +47,7 @@ func (s *Store) regions(set *SlotSet, from int) iter.Seq[region] {
 			return
 		}
 		for slot := from; slot < engine.Slots; slot++ {
-			if (whole || set.Has(uint16(slot))) && !yield(region(slot)) {
+			if (all || set.Has(uint16(slot))) && !yield(region(slot)) {
 				return
 			}
 		}

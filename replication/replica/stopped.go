@@ -63,14 +63,14 @@ type stoppedStore struct {
 	now int64
 }
 
-// keyParts says which entries a key has.
-type keyParts uint8
+// entryKinds says which entries a key has.
+type entryKinds uint8
 
 const (
-	ownPart    keyParts = 1 << iota // in the space of its database; in database 0 of a member that is the plain record
-	loggedPart                      // in loggedSpace
-	claimPart
-	noticePart // a tentative write has created the key
+	ownEntry    entryKinds = 1 << iota // in the space of its database; in database 0 of a member that is the plain record
+	loggedEntry                        // in loggedSpace
+	claimEntry
+	noticeEntry // a tentative write has created the key
 )
 
 var errHalfCopied = errors.New("the node was getting a copy of the slot's log when it stopped")
@@ -95,21 +95,21 @@ func (s *stoppedStore) regionName(at region) string {
 }
 
 // list returns the keys of a region by their names. With an error it returns those that it has found.
-func (s *stoppedStore) list(at region) (map[string]keyParts, error) {
-	keys := map[string]keyParts{}
-	add := func(space uint8, part keyParts) error {
-		return s.reader.Each(at.slot(), space, func(k engine.Key, _ engine.Meta) { keys[string(k.Name)] |= part })
+func (s *stoppedStore) list(at region) (map[string]entryKinds, error) {
+	keys := map[string]entryKinds{}
+	add := func(space uint8, entry entryKinds) error {
+		return s.reader.Each(at.slot(), space, func(k engine.Key, _ engine.Meta) { keys[string(k.Name)] |= entry })
 	}
-	err := add(at.space(), ownPart)
+	err := add(at.space(), ownEntry)
 	if at.space() != 0 {
 		return keys, err
 	}
-	return keys, errors.Join(err, add(loggedSpace, loggedPart), add(claimSpace, claimPart),
+	return keys, errors.Join(err, add(loggedSpace, loggedEntry), add(claimSpace, claimEntry),
 		s.addNotices(at.slot(), keys), s.checkComplete(at.slot()))
 }
 
 // addNotices marks the keys that tentative writes have created.
-func (s *stoppedStore) addNotices(slot uint16, keys map[string]keyParts) error {
+func (s *stoppedStore) addNotices(slot uint16, keys map[string]entryKinds) error {
 	var notices []engine.Key
 	err := s.reader.Each(slot, HistorySpace, func(k engine.Key, _ engine.Meta) {
 		if isNotice(k.Space, k.Name) {
@@ -122,7 +122,7 @@ func (s *stoppedStore) addNotices(slot uint16, keys map[string]keyParts) error {
 		noticed, formatErr := Noticed(slot, e.Value)
 		err = errors.Join(err, readErr, formatErr)
 		for _, key := range noticed {
-			keys[string(key.Name)] |= noticePart
+			keys[string(key.Name)] |= noticeEntry
 		}
 	}
 	return err
@@ -143,8 +143,8 @@ func (s *stoppedStore) checkComplete(slot uint16) error {
 }
 
 // read returns the value of a key, or nil if it has none.
-func (s *stoppedStore) read(k engine.Key, parts keyParts) (*StoppedKey, error) {
-	if parts == ownPart {
+func (s *stoppedStore) read(k engine.Key, entries entryKinds) (*StoppedKey, error) {
+	if entries == ownEntry {
 		e, err := s.reader.Get(k)
 		if err != nil {
 			return nil, err
@@ -153,7 +153,7 @@ func (s *stoppedStore) read(k engine.Key, parts keyParts) (*StoppedKey, error) {
 	}
 	var logged engine.Entry
 	var written record.HLC
-	if parts&loggedPart != 0 {
+	if entries&loggedEntry != 0 {
 		var err error
 		logged, err = s.reader.Get(besideKey(&k, loggedSpace))
 		if err == nil {
@@ -163,7 +163,7 @@ func (s *stoppedStore) read(k engine.Key, parts keyParts) (*StoppedKey, error) {
 			return nil, err
 		}
 	}
-	v, err := s.pending(k, parts, written)
+	v, err := s.pending(k, entries, written)
 	if err != nil {
 		s.report(fmt.Sprintf("%s may be missing or outdated, because a part of it is damaged: %v", s.nameOf(&k), err))
 	}
@@ -180,9 +180,9 @@ func (s *stoppedStore) read(k engine.Key, parts keyParts) (*StoppedKey, error) {
 
 // pending returns the plain value that the next move to the log would give a key, or nil if the logged value stays.
 // written is the time of the logged value, or 0. The rules are those of Logged.settled and slotlog.Claim.Plan.
-func (s *stoppedStore) pending(k engine.Key, parts keyParts, written record.HLC) (*record.Value, error) {
+func (s *stoppedStore) pending(k engine.Key, entries entryKinds, written record.HLC) (*record.Value, error) {
 	var claim slotlog.Claim
-	if parts&claimPart != 0 {
+	if entries&claimEntry != 0 {
 		e, err := s.reader.Get(besideKey(&k, claimSpace))
 		if err == nil {
 			claim, err = slotlog.DecodeClaim(e.Value)
@@ -193,7 +193,7 @@ func (s *stoppedStore) pending(k engine.Key, parts keyParts, written record.HLC)
 		claim.Deleted = deletedAt(e.Meta)
 	}
 	var plain record.Versioned
-	if parts&ownPart != 0 {
+	if entries&ownEntry != 0 {
 		e, err := s.reader.Get(k)
 		if err == nil {
 			plain, err = s.strings(&e)
@@ -202,7 +202,7 @@ func (s *stoppedStore) pending(k engine.Key, parts keyParts, written record.HLC)
 			return claim.Value, err
 		}
 	}
-	moving := claim.Moving || parts&noticePart != 0
+	moving := claim.Moving || entries&noticeEntry != 0
 	if !moving && (len(plain.Values) == 0 || plain.Values[0].Dot.HLC <= written) {
 		return nil, nil
 	}

@@ -131,7 +131,7 @@ type slot struct {
 	dead atomic.Int64
 	// long counts the entries with long records.
 	long atomic.Int64
-	// digest is the XOR of the parts of the slot's entries. tree has the digests of parts of the
+	// digest is the XOR of the contributions of the slot's entries. tree has the digests of parts of the
 	// slot. It is nil if the slot is small, or if it must be computed again.
 	digest atomic.Uint64
 	tree   atomic.Pointer[tree]

@@ -174,7 +174,7 @@ func (s *Store) count(k *engine.Key, t *tally, now int64) {
 // goroutine. It drops the tree, because it is unknown whether the tree had included the change.
 func (s *Store) uncount(k *engine.Key, t *tally) {
 	s.entryChanged(k, t.after, t.before)
-	if t.before.part != t.after.part {
+	if t.before.contribution != t.after.contribution {
 		s.countersOf(k).changed.Add(1)
 		s.countersOf(k).forget()
 	}

@@ -29,8 +29,8 @@ func (all Voters) votes(counts func(*Voter) bool) func(ring.ID) Vote {
 
 func anybody(*Voter) bool { return true }
 
-// Whole reports whether all owners have answered.
-func (all Voters) Whole(o *Owners) bool {
+// AllAnswered reports whether all owners have answered.
+func (all Voters) AllAnswered(o *Owners) bool {
 	vote := all.votes(anybody)
 	silent := func(id ring.ID) bool { return vote(id) == None && !slices.Contains(o.Gone, id) }
 	return !slices.ContainsFunc(o.First, silent) && !slices.ContainsFunc(o.Second, silent)
@@ -55,7 +55,7 @@ func (all Voters) Elect(o *Owners) (leader ring.ID, ok bool) {
 			best = v
 		}
 	}
-	return best.ID, !stranded && o.Enough(all.votes(best.covers)) || all.Whole(o)
+	return best.ID, !stranded && o.Enough(all.votes(best.covers)) || all.AllAnswered(o)
 }
 
 // covers reports whether v has all committed writes that w has ever accepted.

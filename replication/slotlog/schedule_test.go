@@ -135,10 +135,10 @@ func (w *world) elect(n *node, all bool) {
 			voters = append(voters, Voter{x.ID, s})
 			leader, ok := voters.Elect(&o)
 			over := ended || n.Promised != before.Promised || n.life != before.life || n.decision != term.Decision()
-			if over || !ok || leader != n.ID || all && !voters.Whole(&o) {
+			if over || !ok || leader != n.ID || all && !voters.AllAnswered(&o) {
 				return
 			}
-			ended, n.lead = true, &lead{term: term, whole: voters.Whole(&o), owners: o}
+			ended, n.lead = true, &lead{term: term, whole: voters.AllAnswered(&o), owners: o}
 			n.Promised = term
 			n.asked = term
 			n.Incomplete = false
@@ -219,7 +219,7 @@ func (w *world) restart(n *node, wipe bool) {
 	n.highest = 0
 	n.copy = 0
 	n.lead = nil
-	n.life = n.life + 1
+	n.life++
 	if w.mistake == forgetPromise {
 		n.Promised = n.Version.Term
 	}

@@ -14,13 +14,13 @@ type Finding struct {
 // Survey judges the states of the owners that have answered, the first of which is this node. All of them must use
 // the same decision on the ring, and must never use an older one again.
 func (all Voters) Survey(o *Owners, decision uint64) (f Finding) {
-	own, whole := all[0], all.Whole(o)
+	own, everyone := all[0], all.AllAnswered(o)
 	if !slices.ContainsFunc(all, func(v Voter) bool { return v.Promised != 0 }) {
-		return Finding{Unused: whole, Arrived: all.Quorum(o)}
+		return Finding{Unused: everyone, Arrived: all.Quorum(o)}
 	}
 	for _, v := range all {
 		f.Lead = f.Lead || v.Version != own.Version || v.Incomplete || v.Version.Term == 0
-		f.Renew = f.Renew || v.Lost && whole
+		f.Renew = f.Renew || v.Lost && everyone
 		f.Behind = f.Behind || !own.covers(&v)
 	}
 	if o.Second != nil {

@@ -15,9 +15,9 @@ func turnKeys(hashes ...uint64) (keys []engine.Key) {
 	return keys
 }
 
-// TestTurns: calls on several keys, some with the same hash, end in any order. Of two calls with a common key, the
-// earlier one has its turn first. A call that need not wait runs at once. Nothing is left at the end.
-func TestTurns(t *testing.T) {
+// TestKeyQueues: calls on several keys, some with the same hash, end in any order. Of two calls with a common key, the
+// earlier one acquires it first. A call that need not wait runs at once. Nothing is left at the end.
+func TestKeyQueues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type call struct {
 			ticket
@@ -25,7 +25,7 @@ func TestTurns(t *testing.T) {
 			runs   int
 			behind bool
 		}
-		var s turns
+		var s keyQueues
 		var open []*call // in the order of their starts, not over
 		overlap := func(a, b *call) bool {
 			return slices.ContainsFunc(a.keys, func(k engine.Key) bool {
@@ -51,7 +51,7 @@ func TestTurns(t *testing.T) {
 				i := rapid.SampledFrom(running).Draw(t, "which")
 				c := open[i]
 				open = slices.Delete(open, i, i+1)
-				s.give(&c.ticket)
+				s.release(&c.ticket)
 			} else {
 				c := &call{behind: rapid.IntRange(0, 3).Draw(t, "behind") == 0}
 				c.keys = turnKeys(rapid.SliceOfN(rapid.Uint64Range(1, 4), 1, 3).Draw(t, "keys")...)
@@ -62,7 +62,7 @@ func TestTurns(t *testing.T) {
 						open = slices.DeleteFunc(open, func(o *call) bool { return o == c })
 					})
 				} else {
-					s.take(&c.ticket, c.keys, func() { c.runs++ })
+					s.acquire(&c.ticket, c.keys, func() { c.runs++ })
 				}
 			}
 			check()
@@ -71,7 +71,7 @@ func TestTurns(t *testing.T) {
 			i := slices.IndexFunc(open, func(c *call) bool { return c.runs == 1 })
 			c := open[i]
 			open = slices.Delete(open, i, i+1)
-			s.give(&c.ticket)
+			s.release(&c.ticket)
 			check()
 		}
 		if n := s.waiting.Load(); n != 0 || len(s.shards[5].mu.keys) != 0 {
@@ -80,31 +80,31 @@ func TestTurns(t *testing.T) {
 	})
 }
 
-// TestTurnsAreBounded: a long queue of calls that end as soon as they begin needs no deep stack, and does not occupy a
+// TestKeyQueuesAreBounded: a long queue of calls that end as soon as they begin needs no deep stack, and does not occupy a
 // goroutine for long.
-func TestTurnsAreBounded(t *testing.T) {
+func TestKeyQueuesAreBounded(t *testing.T) {
 	var later []func()
-	s := turns{later: func(run func()) { later = append(later, run) }}
+	s := keyQueues{later: func(run func()) { later = append(later, run) }}
 	keys, first, ran := turnKeys(7), new(ticket), 0
-	s.take(first, keys, func() {})
+	s.acquire(first, keys, func() {})
 	for range maxWaiting {
 		x := new(ticket)
-		if !s.take(x, keys, func() {
+		if !s.acquire(x, keys, func() {
 			ran++
-			s.give(x)
+			s.release(x)
 		}) {
 			t.Fatal("refused too early")
 		}
 	}
-	if s.take(new(ticket), keys, func() {}) || s.behind(keys, func() {}) {
+	if s.acquire(new(ticket), keys, func() {}) || s.behind(keys, func() {}) {
 		t.Fatal("more than maxWaiting calls wait")
 	}
 	other := new(ticket)
-	if !s.take(other, turnKeys(8), func() {}) {
+	if !s.acquire(other, turnKeys(8), func() {}) {
 		t.Fatal("a call that need not wait is refused")
 	}
-	s.give(other)
-	s.give(first)
+	s.release(other)
+	s.release(first)
 	for before := 0; ; before = ran {
 		if ran-before > maxRuns {
 			t.Fatalf("%d ran at once", ran-before)

@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// maxWaiting is the number of calls that may wait for their turn.
+	// maxWaiting is the number of calls that may wait for their keys.
 	maxWaiting = 65_536
-	// maxRuns is the number of calls that one goroutine runs when it ends a turn. Another goroutine runs the rest,
+	// maxRuns is the number of calls that one goroutine runs when it releases keys. Another goroutine runs the rest,
 	// because the first one may have to serve clients or other nodes.
 	maxRuns = 64
 )
 
-// turns are queues of calls, one for each key. A call enters the queues of all its keys at once, and these are in one
+// keyQueues are queues of calls, one for each key. A call enters the queues of all its keys at once, and these are in one
 // slot, so two calls never wait for each other. Keys are identified by their hash: two keys with the same hash share a
 // queue.
-type turns struct {
+type keyQueues struct {
 	later   func(run func()) // runs it on another goroutine
 	status  *replica.Status
 	waiting atomic.Int64
@@ -31,12 +31,12 @@ type shard struct {
 	mu struct {
 		sync.Mutex
 		keys     map[uint64]queue
-		ready    []*ticket // those whose turn has come
+		ready    []*ticket // those that have acquired their keys, and have not run yet
 		draining bool      // a goroutine runs them
 	}
 }
 
-// queue is a list of spots. The head has the turn.
+// queue is a list of spots. The head has acquired the key.
 type queue struct {
 	head, tail *spot
 }
@@ -56,11 +56,11 @@ type ticket struct {
 	deciding bool // see replica.Status.Decide
 }
 
-func (s *turns) shard(slot uint16) *shard { return &s.shards[int(slot)%len(s.shards)] }
+func (s *keyQueues) shard(slot uint16) *shard { return &s.shards[int(slot)%len(s.shards)] }
 
-// take calls run in the turn of the keys: at once, or later on another goroutine. If too many calls wait already, take
+// acquire acquires the keys and calls run: at once, or later on another goroutine. If too many calls wait already, it
 // returns false and never calls run.
-func (s *turns) take(t *ticket, keys []engine.Key, run func()) bool {
+func (s *keyQueues) acquire(t *ticket, keys []engine.Key, run func()) bool {
 	x := s.shard(keys[0].Slot)
 	x.mu.Lock()
 	busy := func(k engine.Key) bool { return x.mu.keys[k.Hash].head != nil }
@@ -81,8 +81,8 @@ func (s *turns) take(t *ticket, keys []engine.Key, run func()) bool {
 	return true
 }
 
-// try takes the turn of a key if nobody has it, and reports whether it has done so.
-func (s *turns) try(t *ticket, key []engine.Key) bool {
+// tryAcquire acquires a key if it is free, and reports whether it has done so.
+func (s *keyQueues) tryAcquire(t *ticket, key []engine.Key) bool {
 	x := s.shard(key[0].Slot)
 	x.mu.Lock()
 	free := x.mu.keys[key[0].Hash].head == nil
@@ -94,11 +94,11 @@ func (s *turns) try(t *ticket, key []engine.Key) bool {
 	return free
 }
 
-// behind calls run when all calls that are queued for the keys now have had their turn.
-func (s *turns) behind(keys []engine.Key, run func()) bool {
+// behind calls run when all calls that are queued for the keys now have released them.
+func (s *keyQueues) behind(keys []engine.Key, run func()) bool {
 	t := new(ticket)
-	return s.take(t, keys, func() {
-		s.give(t)
+	return s.acquire(t, keys, func() {
+		s.release(t)
 		run()
 	})
 }
@@ -130,25 +130,25 @@ func (x *shard) add(t *ticket) {
 	}
 }
 
-// decides sets whether the call that has the turn is deciding.
-func (s *turns) decides(t *ticket, deciding bool) {
+// decides sets whether the call that has acquired the keys is deciding.
+func (s *keyQueues) decides(t *ticket, deciding bool) {
 	if t.deciding != deciding {
 		t.deciding = deciding
 		s.status.Decide(t.keys, deciding)
 	}
 }
 
-// queued reports whether a call has the turn of a key.
-func (s *turns) queued(k engine.Key) bool {
+// queued reports whether a call has acquired a key.
+func (s *keyQueues) queued(k engine.Key) bool {
 	x := s.shard(k.Slot)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.mu.keys[k.Hash].head != nil
 }
 
-// give ends a turn, and runs the calls whose turn has come. If another goroutine does that already, or this one further
-// up its stack, give leaves them to it.
-func (s *turns) give(t *ticket) {
+// release releases a call's keys, and runs the calls that acquire theirs by that. If another goroutine does that
+// already, or this one further up its stack, release leaves them to it.
+func (s *keyQueues) release(t *ticket) {
 	s.decides(t, false)
 	x := s.shard(t.keys[0].Slot)
 	x.mu.Lock()
@@ -177,8 +177,8 @@ func (s *turns) give(t *ticket) {
 	s.drain(x)
 }
 
-// drain runs the calls whose turn has come. The caller must hold mu and have set draining; drain unlocks mu.
-func (s *turns) drain(x *shard) {
+// drain runs the calls that are ready. The caller must hold mu and have set draining; drain unlocks mu.
+func (s *keyQueues) drain(x *shard) {
 	for ran := 0; len(x.mu.ready) > 0; ran++ {
 		if ran == maxRuns {
 			x.mu.Unlock()

@@ -1,0 +1,6 @@
+package coordinator
+
+// Series is the former name of ExactBatch.
+//
+// Deprecated: Use [ExactBatch].
+type Series = ExactBatch
