@@ -52,7 +52,7 @@ var intendedDifferences = map[string]string{
 	"zrevrank": "Redis 7.2 added WITHSCORE",
 }
 
-// TestTableAgreesWithRedis compares every row that is not marked ours with what redis-server 7.0.15
+// TestTableAgreesWithRedis compares every row that is not marked extension with what redis-server 7.0.15
 // reports.
 func TestTableAgreesWithRedis(t *testing.T) {
 	redis := redisRows(t)

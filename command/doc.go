@@ -34,11 +34,11 @@
 //     longer so, the sender asks the new leader.
 //  8. In an EXEC (run_exec.go): consecutive queued commands on keys are one transaction, which runs at once or is started.
 //  9. In a script (run_script_calls.go): the command uses the script's transaction. If the script is slow or needs
-//     another key, all of it runs again.
+//     a key that it cannot get at once, all of it runs again.
 //  10. Woken (run_blocking_wake.go): the command of a blocked client runs again after its key has got elements. If it
 //     finds nothing, the client goes on waiting.
 //
-// Only the RLDB.* commands take none of these ways: they ask Copies for whole records. A command without keys runs in
+// RLDB.GET, RLDB.PUT and RLDB.DEL take none of these ways: they ask Copies for whole records. A command without keys runs in
 // its connection's turn, or in the background if it takes long (run_background.go).
 //
 // Invariant: a handler writes exactly one reply, or promises exactly one.

@@ -11,7 +11,7 @@ import (
 )
 
 // Keyspace events tell subscribers what happens to keys: see notify-keyspace-events. A handler
-// names its events with notify. They are published after its transaction has ended. On a standalone
+// names its events with Notify. They are published after its transaction has ended. On a standalone
 // node the order of all events is that in which the transactions decided, so that it is the order
 // of the changes.
 

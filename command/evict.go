@@ -265,7 +265,7 @@ func (v *victim) Decide(t *replica.Txn) {
 		return
 	}
 	if t.Type(0) == record.Stream {
-		t.Mark(0) // see call.replaced
+		t.Mark(0) // see datatype.Call.replaced
 	}
 	t.Delete(0)
 	if v.notice == nil && s.publishes('e') {

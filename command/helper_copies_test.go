@@ -215,6 +215,7 @@ func startCopies(t testing.TB, prepare ...func(*Server)) (*node, *fakeCopies, *s
 	n, e := startSlowNode(t, append([]func(*Server){func(s *Server) {
 		f.store = s.store
 		s.coordinator, s.records, s.quorums = f, f, Quorums{N: 3, R: 2, W: 2, Sloppy: true}
+		s.initEnv()
 		s.cluster = new(fakeCluster)
 		s.SetTopology(onlyMember(1))
 	}}, prepare...)...)

@@ -210,7 +210,7 @@ func (k *waker) next() bool {
 }
 
 // lineFor returns the clients that a visit must try. Commands that wait for a list or a sorted set take elements, so
-// if the first one finds none, the others do not either. Those that wait for a stream differ in what they want: see wish.
+// if the first one finds none, the others do not either. Those that wait for a stream differ in what they want: see datatype.Wish.
 func (w *waits) lineFor(v visit) []waiter {
 	q := w.queues[v.at]
 	switch {

@@ -174,7 +174,7 @@ func (x *interpreter) callWithoutKeys() error {
 	return errLeaving
 }
 
-// message is what a script has published.
+// publication is what a script has published.
 type publication struct {
 	kind          topicKind
 	channel, text []byte

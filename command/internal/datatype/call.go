@@ -17,7 +17,7 @@ type Call struct {
 	// The caller sets these fields.
 	W        *resp.Writer
 	Args     [][]byte // Args[0] is the name
-	Row      *Row     // nil in commands of other packages
+	Row      *Row     // valid only in handlers of this package
 	Env      *Env
 	Txn      *replica.Txn // the transaction on the keys
 	Keys     []int        // the index in Txn of each key of the command

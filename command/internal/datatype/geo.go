@@ -75,7 +75,7 @@ func cmdGeoAdd(c *Call) {
 	}
 }
 
-// poIntArg returns arguments i and i+1, longitude and latitude, as a place.
+// pointArg returns arguments i and i+1, longitude and latitude, as a place.
 func (c *Call) pointArg(i int) point {
 	p := point{c.floatArg(i), c.floatArg(i + 1)}
 	if !p.valid() {

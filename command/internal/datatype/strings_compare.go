@@ -79,7 +79,7 @@ func cmdDigest(c *Call) {
 	c.W.Null()
 }
 
-// delEXReads is row.reads of DELEX.
+// delEXReads is Row.Reads of DELEX.
 func delEXReads(args [][]byte) bool { return len(args) > 2 }
 
 // cmdDelEX, like Redis, does not check the condition if the key does not exist.

@@ -72,7 +72,7 @@ func msetEXKeys(args [][]byte, pos []int) ([]int, bool) {
 	return pos, true
 }
 
-// msetEXOverwrites is row.overwrites of MSETEX.
+// msetEXOverwrites is Row.Overwrites of MSETEX.
 func msetEXOverwrites(args [][]byte) bool {
 	n, ok := msetEXPairs(args)
 	return ok && 2*n <= len(args)-2 && setOverwrites(args[2*n-1:])

@@ -41,7 +41,7 @@ func cmdSet(c *Call) {
 	}
 }
 
-// setReads is row.reads of SET: whether an option needs the old value. It checks every word, so the
+// setReads is Row.Reads of SET: whether an option needs the old value. It checks every word, so the
 // argument of another option can give a false yes.
 func setReads(args [][]byte) bool {
 	for i := 3; i < len(args); i++ {
@@ -54,7 +54,7 @@ func setReads(args [][]byte) bool {
 
 var readingOptions = append([]string{"GET"}, comparisonWords...)
 
-// setOverwrites is row.overwrites of SET: only an expiry may follow the value.
+// setOverwrites is Row.Overwrites of SET: only an expiry may follow the value.
 func setOverwrites(args [][]byte) bool {
 	for i := 3; i < len(args); i += 2 {
 		if i+1 == len(args) || !isExpiryWord(args[i]) {
