@@ -54,7 +54,7 @@ install_missing() {
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
 simulated='./engine/memory ./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-sequential='./collection ./lua ./membership/change ./replication/quorum ./sim'
+sequential='./collection ./command/internal/datatype ./lua ./membership/change ./replication/quorum ./sim'
 
 # internal/apicheck is a module of its own, which ./... leaves out.
 api_check() (
@@ -84,8 +84,8 @@ background_checks() {
   done
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
   step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
-  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./lua ./membership/change ./replication/quorum ./ring
-  go test -vet=off -run "^($slow_clusters)\$" .
+  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./command/internal/datatype ./lua ./membership/change ./replication/quorum ./ring
+  go test -vet=off -run "^($slow_clusters)\$" ./node
   step "simulated clusters"
   go test -vet=off -short ./sim
   step "simulations and pure packages, with the race detector"
