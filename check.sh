@@ -9,10 +9,11 @@ cd "$(dirname "$0")"
 
 step() { printf '\n== %s (after %d s)\n' "$*" $SECONDS; }
 
-# At the end, also after an error, a file is deleted and a process group is ended.
-policy='' background=''
+# At the end, also after an error, the installation may finish, files are deleted and a process group is ended.
+installer='' policy='' background='' staticcheck=''
 clean() {
-  [ -z "$policy" ] || rm -f "$policy"
+  [ -z "$installer" ] || wait "$installer" || true
+  rm -f "$policy" "$staticcheck"
   [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
 }
 trap clean EXIT
@@ -27,7 +28,9 @@ need() {
   done
 }
 
+# The installation goes on in the background, because the first checks need only Go.
 install_missing() {
+  need git git
   need make make
   need gcc gcc
   need redis-server redis-server
@@ -47,18 +50,18 @@ install_missing() {
     printf '#!/bin/sh\nexit 101\n' >$policy
     chmod +x $policy
   fi
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" &
+  installer=$!
 }
 
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
 simulated='./engine/memory ./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-sequential='./collection ./command/internal/datatype ./lua ./membership/change ./replication/quorum ./sim'
+sequential='./collection ./command/internal/datatype ./eviction ./glob ./integration/run ./lua ./membership/change
+  ./rdb ./record ./replication/quorum ./replication/slotlog ./ring ./sim ./textfile'
 
 # internal/apicheck is a module of its own, which ./... leaves out.
 api_check() (
-  staticcheck=$(go tool -n staticcheck)
   cd internal/apicheck
   go mod tidy -diff
   go vet .
@@ -70,8 +73,11 @@ api_check() (
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
   renice -n 19 -p $BASHPID >/dev/null
+  step "go.mod is tidy"
+  go mod tidy -diff
   step "staticcheck"
-  go tool staticcheck ./...
+  go build -o "$staticcheck" honnef.co/go/tools/cmd/staticcheck # go tool would ignore GOFLAGS, and compile more
+  "$staticcheck" ./...
   step "the Go API of the releases"
   api_check
   step "builds for other systems"
@@ -80,15 +86,16 @@ background_checks() {
   for target in darwin/arm64 ${RLDB_SOAK:+linux/arm64}; do
     # This compiles them again, which is faster without optimizations.
     # shellcheck disable=SC2086
-    GOOS=${target%/*} GOARCH=${target#*/} go build -gcflags='all=-N -l' -o /dev/null ${portable:-.}
+    GOOS=${target%/*} GOARCH=${target#*/} go build -gcflags='all=-N -l -dwarf=false' -o /dev/null ${portable:-.}
   done
   # The race detector replaces buffers in mapped memory, allocates more, and is slow.
-  step "tests of memory, of crashes at every place, and of the ring's evenness, without the race detector"
-  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask ./collection ./command/internal/datatype ./lua ./membership/change ./replication/quorum ./ring
+  step "tests of memory and of crashes at every place, without the race detector"
+  go test -vet=off ./resp ./command ./engine/memory ./engine/bitcask
   go test -vet=off -run "^($slow_clusters)\$" ./node
-  step "simulated clusters"
-  go test -vet=off -short ./sim
-  step "simulations and pure packages, with the race detector"
+  step "simulated clusters and pure packages"
+  # shellcheck disable=SC2086
+  go test -vet=off -short $sequential
+  step "simulations, with the race detector"
   # shellcheck disable=SC2086
   CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip "$unraced" $simulated
   step "commands with a slow engine"
@@ -106,25 +113,31 @@ slow_clusters='TestIdleWaitersInCluster|TestClusterRefusesBeforeAllocating|TestL
 unraced="^(TestIndexBytes|TestDiskUse${short:+|TestScriptCache|TestCopyOfLargeCollection|TestRestoreChecksPages|$slow_clusters})\$"
 install_missing
 # Much of the time is spent on compiling and linking. So everything without the race detector is compiled with the same
-# settings, those of the binary that is shipped; nothing is linked with information for debuggers; and vet runs once.
-export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-} -ldflags=-w"
+# settings; nothing gets information for debuggers; and vet runs once.
+export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-} -gcflags=all=-dwarf=false -ldflags=-w"
+# The race detector needs cgo, and with cgo Pebble includes zstd in C, which rldb does not use.
+export CGO_CFLAGS=-O0
+# By default a program with the race detector waits for a second before it exits.
+export GORACE="${GORACE:-} atexit_sleep_ms=0"
 
 step "gofmt"
 unformatted=$(gofmt -l .)
 [ -z "$unformatted" ] || { echo "gofmt would change: $unformatted" >&2; exit 1; }
 step "go vet"
 go vet ./...
-step "go.mod is tidy"
-go mod tidy -diff
 step "static binary"
 go build -o /dev/null .
+step "docs, layers and style"
+go test -vet=off .
+[ -z "$installer" ] || wait "$installer"
+installer='' staticcheck=$(mktemp)
 set -m # gives the background checks a process group of their own
 background_checks >background.log 2>&1 &
 background=$!
 set +m
 step "tests, with the race detector"
 # shellcheck disable=SC2086
-packages=$(go list ./... | grep -vxF "$(go list ./integration $simulated ${short:+$sequential})")
+packages=$(go list ./... | grep -vxF "$(go list . ./integration $simulated ${short:+$sequential})")
 # shellcheck disable=SC2086
 CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip "$unraced" $packages
 
