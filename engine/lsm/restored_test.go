@@ -1,7 +1,6 @@
 package lsm
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/rldb/rldb/engine"
@@ -17,7 +16,7 @@ func TestRestoredNames(t *testing.T) {
 			t.Errorf("Fsync is %q, want %q", got, want)
 		}
 	}
-	if !errors.Is(engine.ErrBusy, ErrBusy) {
+	if ErrBusy != engine.ErrBusy {
 		t.Error("ErrBusy does not match the error that the engine returns")
 	}
 }
