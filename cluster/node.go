@@ -18,6 +18,7 @@ import (
 	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/replication/peer"
 	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/task"
 	"github.com/rldb/rldb/ring"
 	"github.com/rldb/rldb/system"
 )
@@ -83,6 +84,7 @@ type Node struct {
 	merges   merges
 	closing  chan struct{}
 	watching sync.WaitGroup
+	tasks    *task.Real // runs the tasks of replication
 
 	askingTime sync.Map       // the members that are being asked for their time, by peer.ID
 	asking     sync.WaitGroup // their goroutines, and those that take users
@@ -99,7 +101,7 @@ func New(o Options) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{o: o, log: o.Log, unlock: unlock, closing: make(chan struct{})}
+	n := &Node{o: o, log: o.Log, unlock: unlock, closing: make(chan struct{}), tasks: task.NewReal()}
 	n.merges.wake = make(chan struct{}, 1)
 	n.timeout.set(o.Timeout)
 	if err := n.openReplication(); err != nil {
@@ -125,7 +127,7 @@ func (n *Node) openReplication() (err error) {
 		},
 	}
 	n.replication = replication.New(replication.Options{
-		Store: n.o.Store, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
+		Store: n.o.Store, Tasks: n.tasks, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
 		Lost: !complete || n.o.Store.Stats().Keys == 0, Marks: marks, Logs: logs, SetAside: n.setAsideOldCopy,
 		LiveTimeout: n.timeout.shortest, RepairRate: n.o.RepairRate, RebalanceRate: n.o.RebalanceRate, Quiet: n.o.Quiet,
 		Publish: func(channel, message []byte) { n.commands.Deliver(channel, message) },
@@ -234,6 +236,7 @@ func (n *Node) Close() error {
 		all.Wait()
 	}
 	n.asking.Wait()
+	n.tasks.Release()
 	if n.o.Store.Sync() == nil {
 		n.warn(n.complete.close())
 	}

@@ -12,7 +12,9 @@
 // node shares with the program around it.
 //
 // The package connects the parts of a node, and translates the configuration for them. It must not know signals,
-// the environment or the exit status, which belong to the command.
+// the environment or the exit status, which belong to the command. The one exception: a fatal error of the engine lsm
+// ends the process.
 //
-// Invariant: after [Node.Close], and after a [Start] that fails, no goroutine, socket or lock of the node remains.
+// Invariant: after [Node.Close], and after a [Start] that fails, no goroutine, socket or lock of the node remains. With
+// Options.OwnsProcess, the sockets for a container's health checks stay until the process ends.
 package node

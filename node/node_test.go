@@ -267,6 +267,7 @@ func TestShutdownCommandIsOnlyReported(t *testing.T) {
 
 // TestClusterInOneProcess uses a cluster as soon as StartCluster returns, and after one of its nodes has stopped.
 func TestClusterInOneProcess(t *testing.T) {
+	checkLeaks(t)
 	nodes := nodetest.StartCluster(t, 3, node.Options{
 		Args: []string{"--requirepass", "secret", "--forward", "--cluster-node-timeout", "10000"}, // the machine may be busy
 	})

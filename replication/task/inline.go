@@ -59,7 +59,7 @@ func (r *Real) takeIdle() (t *inline) {
 // keep keeps a coroutine for later, or ends it.
 func (r *Real) keep(t *inline) {
 	r.mu.Lock()
-	keeps := len(r.mu.idle) < maxIdle
+	keeps := len(r.mu.idle) < maxIdle && !r.mu.released
 	if keeps {
 		r.mu.idle = append(r.mu.idle, t)
 	}

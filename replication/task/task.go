@@ -109,7 +109,8 @@ type Real struct {
 	wg    sync.WaitGroup
 	mu    struct {
 		sync.Mutex
-		idle []*inline // without a task
+		idle     []*inline // without a task
+		released bool      // no more are kept
 	}
 }
 
@@ -134,6 +135,15 @@ func (r *Real) NewSignal() Signal { return make(flag, 1) }
 // Close waits until all tasks have ended. The caller must have told them to stop.
 func (r *Real) Close() {
 	r.wg.Wait()
+	r.Release()
+}
+
+// Release ends the goroutines that are kept for later inline tasks, and keeps no more. Unlike Close it does not wait, so
+// tasks may still be started.
+func (r *Real) Release() {
+	r.mu.Lock()
+	r.mu.released = true
+	r.mu.Unlock()
 	for t := r.takeIdle(); t != nil; t = r.takeIdle() {
 		t.stop()
 	}
