@@ -57,8 +57,9 @@ install_missing() {
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
 simulated='./engine/memory ./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-sequential='./collection ./command/internal/datatype ./eviction ./glob ./integration/run ./lua ./membership/change
-  ./rdb ./record ./replication/quorum ./replication/slotlog ./ring ./sim ./textfile'
+pure='./collection ./command/internal/datatype ./eviction ./glob ./integration/run ./lua ./membership/change
+  ./rdb ./record ./replication/quorum ./replication/slotlog ./ring ./textfile'
+sequential="$pure ./sim"
 
 # internal/apicheck is a module of its own, which ./... leaves out.
 api_check() (
@@ -94,7 +95,8 @@ background_checks() {
   go test -vet=off -run "^($slow_clusters)\$" ./node
   step "simulated clusters and pure packages"
   # shellcheck disable=SC2086
-  go test -vet=off -short $sequential
+  go test -vet=off $pure
+  go test -vet=off -short ./sim
   step "simulations, with the race detector"
   # shellcheck disable=SC2086
   CGO_ENABLED=1 go test -vet=off -race $short -timeout 30m -skip "$unraced" $simulated
