@@ -13,7 +13,8 @@
 // Its handler runs while its keys are locked. On a standalone node the store runs the handler. In a cluster Copies does,
 // which is the coordinator. Either may run it again, and drops the results of the first run then.
 //
-// worker.execute tries these ways in this order. run_batch_rules.go has the conditions for the four batches.
+// worker.execute and worker.onKeys try these ways in this order.
+// run_batch_rules.go has the conditions for the four batches.
 //
 //  1. Local batch (run_batch_local.go): consecutive simple commands of a pipeline on a standalone node. Those on the
 //     same key are one transaction. A command that fails or must wait runs again by itself, in way 5 or 6.
