@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,7 +67,7 @@ func (b *bench) rldbClusters(n int, more ...string) []subject {
 		all[i].primaries, all[i].slots, all[i].formed = n, true, checkMaps
 		all[i].args = func(n node) ([]string, error) {
 			args, err := alone(n)
-			return append(args, "--join", hostPorts(n.ports), "--dir", n.dir), err
+			return append(args, "--join", hostPorts(n.ports), "--dir", filepath.Join(n.dir, "data")), err
 		}
 	}
 	return all
