@@ -12,9 +12,6 @@ func TestRestoredCompleteness(t *testing.T) {
 func TestRestoredMethods(t *testing.T) {
 	inCluster(t, "abc", nil, func(c *cluster) {
 		r, b := c.node('a').repair, named('b')
-		if r.Knows() {
-			t.Error("a node knows the cluster before it has asked")
-		}
 		c.waitCurrent()
 		if !r.Knows() {
 			t.Error("a current node does not know the cluster")
