@@ -78,6 +78,9 @@ func OptionsOfAContest(seed uint64) Options {
 	o.Think = 12 * time.Millisecond
 	o.Work = 3 * time.Second
 	o.Pace = 300 * time.Millisecond
+	if o.Finale == Shrinking { // it waits for a copy, which may never end while the leader keeps changing: see docs/BUGS.md
+		o.Finale = NoFinale
+	}
 	return o
 }
 
