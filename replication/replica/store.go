@@ -115,6 +115,8 @@ type Store struct {
 	opened    int64        // Unix ms
 	freeing   atomic.Int32 // number of goroutines that free pages
 
+	exclusion exclusion
+
 	stop chan struct{}
 	wg   sync.WaitGroup
 }

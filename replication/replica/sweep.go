@@ -172,7 +172,7 @@ func (w *sweeper) drop(keys []engine.Key) error {
 	for _, k := range keys {
 		w.txn.Key(k)
 	}
-	w.store.Do(&w.txn)
+	w.store.complete(&w.txn)
 	w.gone.end()
 	return w.txn.Err()
 }
@@ -234,7 +234,7 @@ func (s *Store) reap(t *Txn) {
 	for i := range t.eng.Keys {
 		w.Key(t.eng.Keys[i])
 	}
-	if s.eng.Try(&w.eng) {
+	if s.eng.Try(&w.eng) && !w.excluded {
 		w.ended()
 	} else {
 		s.dueAll(t)

@@ -47,10 +47,14 @@ type Txn struct {
 	parts   parts        // see UseParts
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
 
-	deciding bool // the step runs
-	left     bool // it has called Leave
-	unlocked bool // it runs without locks
-	needsLog bool // it has called NeedLog
+	deciding  bool // the step runs
+	left      bool // it has called Leave
+	unlocked  bool // it runs without locks
+	needsLog  bool // it has called NeedLog
+	abandoned bool // it has called Abandon; only a run without locks resets and reads this
+
+	admission admission
+	excluded  bool // an exclusion has kept Try from running the step
 
 	untouched bool // see TouchOnly
 
@@ -103,6 +107,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.frees = false
 	t.swapped = false
 	t.untouched = false
+	t.admission, t.excluded = notAdmitted, false
 	t.journal = nil
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.parts = parts{} // an assignment of several values would copy it
@@ -270,11 +275,11 @@ func (t *Txn) Scratch(n int) []byte {
 // Scratched returns the number of bytes that Scratch has returned in this transaction.
 func (t *Txn) Scratched() int64 { return t.scratch }
 
-// Try runs the transaction if that needs no disk, and the step does not leave. If it returns false,
-// nothing has happened.
+// Try runs the transaction if that needs no disk, the step does not leave, and writes are not held back. If it
+// returns false, nothing has happened.
 func (s *Store) Try(t *Txn) bool {
 	for {
-		if !s.eng.Try(&t.eng) || t.left || t.parts.all {
+		if !s.eng.Try(&t.eng) || t.left || t.parts.all || t.excluded {
 			return false
 		}
 		if !t.again() {
@@ -307,12 +312,24 @@ func (s *Store) Start(t *Txn, step Step) {
 		s.startUnlocked(t)
 		return
 	}
+	if t.eng.Mode != engine.Read && t.admission == notAdmitted {
+		t.admission = admitted
+		if !s.exclusion.admit((*heldTxn)(t)) {
+			return
+		}
+	}
 	s.eng.Start(&t.eng)
 }
 
 // Do runs the transaction to its end, and waits for a disk if necessary. Goroutines that serve
-// clients must not call it.
+// clients must not call it. It is not held back for a step without locks, because that step may be its caller.
 func (s *Store) Do(t *Txn) {
+	t.admission = exempt
+	s.complete(t)
+}
+
+// complete runs the transaction to its end.
+func (s *Store) complete(t *Txn) {
 	if s.Try(t) {
 		return
 	}
@@ -351,6 +368,7 @@ func (t *Txn) Trim() {
 
 // Abandon reverts the changes that were made so far in Decide.
 func (t *Txn) Abandon() {
+	t.abandoned = true
 	t.pages.reset()
 	for i := range t.vals {
 		t.vals[i].changed = false

@@ -42,6 +42,10 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if t.moved {
 		return
 	}
+	t.excluded = (e.Mode == Write || t.stage == forced) && t.mustWait()
+	if t.excluded {
+		return
+	}
 	if e.Mode == MetaOnly && t.stage != forced && needsValues(e.Old) {
 		t.stage = asking
 		return
@@ -68,6 +72,10 @@ func (t *Txn) Decide(e *engine.Txn) {
 	t.deciding = false
 	t.rerun = t.Again() || t.parts.all
 	if t.rerun || t.left && !t.unlocked || e.Mode == engine.Read {
+		return
+	}
+	if t.mustWait() && t.changesEntries() { // only now is it known whether the step writes, and which keys
+		t.excluded, t.rerun = true, true
 		return
 	}
 	if t.journal != nil && t.journal.Unlogged != nil { // the step has added such keys
@@ -248,12 +256,17 @@ func (t *Txn) fail() {
 
 // Done implements engine.Step. It reports the end of a started transaction.
 func (t *Txn) Done(e *engine.Txn) {
-	if t.left && e.Err == nil {
-		t.store.startUnlocked(t)
+	leaves := t.left && e.Err == nil
+	if !leaves && t.again() {
+		t.store.eng.Start(&t.eng)
 		return
 	}
-	if t.again() {
-		t.store.eng.Start(&t.eng)
+	if t.admission == admitted {
+		t.admission = notAdmitted
+		t.store.exclusion.finished()
+	}
+	if leaves {
+		t.store.startUnlocked(t)
 		return
 	}
 	if e.Err != nil {

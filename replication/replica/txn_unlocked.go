@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
@@ -13,21 +12,16 @@ import (
 
 // A step may take long, as scripts do. Such a step calls Leave, and then runs again without locks, so
 // that nobody waits for it. It works on copies of the values. Its changes are stored if all values are
-// still the same at the end. Otherwise it runs once more.
+// still the same at the end. Otherwise it runs once more, and the writes of others wait meanwhile: see exclusion.
 
-// maxConflicts is the most runs of such a step.
+// maxConflicts is the most runs of such a step. It needs more than two only if its keys are flushed, swapped or evicted.
 const maxConflicts = 1000
 
 // ErrConflict means that the keys of a transaction without locks have changed too often.
 var ErrConflict = errors.New("other clients have changed the keys each time while the command ran")
 
-var (
-	// places bounds the number of steps that run without locks in this process. Others wait.
-	places = make(chan struct{}, 64)
-	// contended is held by a step from its third run on, so that such steps do not disturb each
-	// other.
-	contended sync.Mutex
-)
+// places bounds the number of steps that run without locks in this process. Others wait.
+var places = make(chan struct{}, 64)
 
 // Has reports whether the transaction has a key.
 func (t *Txn) Has(k engine.Key) bool {
@@ -105,18 +99,13 @@ func (s *Store) startUnlocked(t *Txn) {
 
 func (s *Store) runUnlocked(t *Txn) {
 	t.eng.Prepare()
+	// The steps of Store.Do are no commands of clients, and in a cluster the step has its slot to itself.
+	mayExclude := t.admission != exempt && t.order != inLog
 	for run := range maxConflicts {
-		if run == 2 {
-			contended.Lock()
-			defer contended.Unlock()
-		}
 		if run > 0 {
 			t.eng.Restart()
 		}
-		if t.outdated() {
-			t.reorder()
-		}
-		if s.decideUnlocked(t) {
+		if s.decideUnlocked(t, run > 0 && mayExclude) {
 			return
 		}
 		if t.swapped {
@@ -127,8 +116,16 @@ func (s *Store) runUnlocked(t *Txn) {
 }
 
 // decideUnlocked runs the step once, and stores its changes. It returns false if a key has changed
-// meanwhile.
-func (s *Store) decideUnlocked(t *Txn) bool {
+// meanwhile. If excludes is true, the writes of others wait for this run.
+func (s *Store) decideUnlocked(t *Txn, excludes bool) bool {
+	if excludes {
+		s.exclusion.begin()
+		defer s.exclusion.end()
+	}
+	if t.outdated() {
+		t.reorder()
+	}
+	t.abandoned = false
 	from := source{store: s}
 	t.arena = t.arena[:0]
 	t.scratch = 0
@@ -143,9 +140,18 @@ func (s *Store) decideUnlocked(t *Txn) bool {
 	if t.moved {
 		return false
 	}
+	if t.abandoned && err == nil && t.journal == nil && !t.changesValues() { // a step that was killed must not run again
+		t.fail()
+		t.eng.Err = nil
+		return true
+	}
 	c := committer{t: t, upgrade: from.upgrade, done: make(chan struct{})}
 	x := engine.Txn{Keys: slices.Clone(t.eng.Keys), Mode: t.eng.Mode, Step: &c}
 	if err == nil && len(x.Keys) > 0 {
+		if !excludes && x.Mode != engine.Read {
+			s.exclusion.await()
+			defer s.exclusion.finished()
+		}
 		s.do(&x, c.done)
 		err = x.Err
 	}

@@ -55,7 +55,7 @@ func TestLongConflict(t *testing.T) {
 					return
 				}
 				runs++
-				if runs <= 3 { // from the third run on, it excludes other long ones
+				if runs <= 3 { // Store.Do is never held back
 					set(s, c, changed, strconv.Itoa(10*runs), 0)
 				}
 				add(x, 1)
