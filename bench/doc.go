@@ -21,6 +21,11 @@
 // go-redis see. So it uses that client with its defaults, and counts from the fault to the end of the
 // run.
 //
+// The apps workload measures what applications do: job queues, consumer groups, sessions, scripts and
+// more. It checks every reply. Its figures include the work that follows a run in the background,
+// until the server is idle. A merge counts only if it falls into a run, so use a long -apps-run to see
+// merges. To add a row or a group, extend [appGroups].
+//
 // To add a workload, write a function that returns its [stage]s and add it to [workloads]. To add a
 // peer, write a [subject].
 package main

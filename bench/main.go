@@ -159,6 +159,12 @@ func (b *bench) measureOne(ctx context.Context, w workload) error {
 			failed, notes = append(failed, err), append(notes, st.name+": not complete")
 			b.logf("failed: %v", err)
 		}
+		for _, r := range some {
+			r.Pair, r.Group = st.pair, st.group
+			if len(r.Failed) > 0 {
+				failed = append(failed, fmt.Errorf("%s: %s failed", r.Name, strings.Join(r.Failed, " and ")))
+			}
+		}
 		rows = append(rows, some...)
 		if st.summary {
 			notes = append(notes, summarize(st.name, some)...)
@@ -170,9 +176,10 @@ func (b *bench) measureOne(ctx context.Context, w workload) error {
 	for _, r := range rows {
 		r.Workload = w.name
 	}
-	b.report.Rows = append(b.report.Rows, rows...)
+	its := means(rows)
+	b.report.Rows, b.report.Means = append(b.report.Rows, rows...), append(b.report.Means, its...)
 	b.logf("%s took %v", w.name, time.Since(began).Round(time.Second))
-	fmt.Fprintf(b.out, "\n`%s`: %s.\n\n%s", w.name, w.about, markdown(rows, notes))
+	fmt.Fprintf(b.out, "\n`%s`: %s.\n\n%s%s", w.name, w.about, markdown(rows, notes), meansText(its))
 	return errors.Join(failed...)
 }
 

@@ -42,6 +42,10 @@ type options struct {
 	olric                             string
 	nodeTimeout                       int
 	gapPause, gapMost                 time.Duration
+	pairs                             []appPair
+	groups                            []appGroup
+	appsSizes                         []int // empty means those of each group
+	appsRun                           time.Duration
 }
 
 func parseOptions(args []string, stderr io.Writer) (options, error) {
@@ -120,12 +124,17 @@ func workloadFlags(fs *flag.FlagSet, o *options) {
 	fs.IntVar(&o.getRate, "get-rate", 10_000, "latency: GETs per second")
 	fs.DurationVar(&o.latencyRun, "latency-run", 10*time.Second, "latency: duration of a measurement")
 	fs.IntVar(&o.durableKeys, "durable-keys", 10_000_000, "durable: number of keys")
-	fs.StringVar(&o.diskDir, "disk", "", "durable: keep the data below this `directory`, on the disk to be"+
+	fs.StringVar(&o.diskDir, "disk", "", "durable, apps: keep the data below this `directory`, on the disk to be"+
 		" measured; empty means the system's directory for temporary files")
 	list(fs, &o.nodes, aboveZero, "nodes", "3,5,9", "cluster: numbers of nodes, at least 3")
 	fs.IntVar(&o.clusterKeys, "cluster-keys", 100_000, "cluster: number of keys")
 	fs.StringVar(&o.olric, "olric", "",
 		"cluster: also measure this `binary` of olric-server; \"build\" downloads and builds "+olricVersion)
+	list(fs, &o.pairs, pairNamed, "pairs", "bitcask", "apps: bitcask or lsm beside an append-only file, memory beside"+
+		" no file, cluster (three nodes with bitcask) beside a primary and two replicas with such files")
+	list(fs, &o.groups, groupNamed, "groups", strings.Join(groupNames(), ","), "apps: groups of rows")
+	list(fs, &o.appsSizes, aboveZero, "apps-sizes", "", "apps: sizes in place of those of each group")
+	fs.DurationVar(&o.appsRun, "apps-run", 200*time.Millisecond, "apps: duration of a measurement")
 	fs.IntVar(&o.nodeTimeout, "node-timeout", 2000,
 		"gap: cluster-node-timeout of the peers, in ms (their default is 15000)")
 	fs.DurationVar(&o.gapPause, "gap-pause", 10*time.Second,
@@ -138,6 +147,7 @@ var (
 		"rounds": "2", "run": "100ms", "repeats": "1", "keys": "1,10000", "members": "1,1000", "sizes": "16,16384",
 		"connections": "1,100", "resident": "10000", "set-rate": "20000", "get-rate": "5000", "latency-run": "1s",
 		"durable-keys": "10000", "nodes": "3", "cluster-keys": "10000", "gap-pause": "3s", "gap-most": "30s",
+		"apps-sizes": "100", "apps-run": "20ms",
 	}
 	quickNumbers = map[string]string{
 		"run": "800ms", "keys": "1,1000000,10000000", "depths": "1,16", "members": "100000",
@@ -170,6 +180,7 @@ func (o options) check() error {
 		"d": o.size, "clients": o.clients, "threads": o.threads, "run": int(o.run), "set-rate": o.setRate,
 		"get-rate": o.getRate, "latency-run": int(o.latencyRun), "durable-keys": o.durableKeys,
 		"cluster-keys": o.clusterKeys, "node-timeout": o.nodeTimeout, "gap-pause": int(o.gapPause), "gap-most": int(o.gapMost),
+		"apps-run": int(o.appsRun),
 	} {
 		if value < 1 {
 			return fmt.Errorf("-%s takes numbers above 0", name)
@@ -191,7 +202,7 @@ func (v *value) Set(text string) error {
 	return v.set(text)
 }
 
-// list defines a flag with comma-separated values.
+// list defines a flag with comma-separated values. If usual is empty, so is the list by default.
 func list[T any](fs *flag.FlagSet, all *[]T, parse func(string) (T, error), name, usual, usage string) {
 	v := &value{set: func(text string) error {
 		*all = nil
@@ -204,8 +215,10 @@ func list[T any](fs *flag.FlagSet, all *[]T, parse func(string) (T, error), name
 		}
 		return nil
 	}}
-	if err := v.Set(usual); err != nil {
-		panic(err) // the default is wrong
+	if usual != "" {
+		if err := v.Set(usual); err != nil {
+			panic(err) // the default is wrong
+		}
 	}
 	fs.Var(v, name, usage)
 }

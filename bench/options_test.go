@@ -32,7 +32,7 @@ func TestOptions(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
-	for _, args := range [][]string{{"nonsense"}, {"-d", "0"}, {"-depths", ""}, {"-depths", "1,x"}, {"-keys", "1,-1"}, {"-tests", "SET,"}, {"-run", "0s"}, {"-what"}} {
+	for _, args := range [][]string{{"nonsense"}, {"-d", "0"}, {"-depths", ""}, {"-depths", "1,x"}, {"-keys", "1,-1"}, {"-tests", "SET,"}, {"-run", "0s"}, {"-what"}, {"-pairs", "disk"}, {"-groups", "jobs,"}} {
 		var said bytes.Buffer
 		if _, err := parseOptions(args, &said); err == nil || said.Len() == 0 {
 			t.Errorf("%q: error %v, said %q", args, err, said.String())

@@ -23,6 +23,7 @@ type report struct {
 	Settings  map[string]string `json:"settings"`
 	Machine   machine           `json:"machine"`
 	Rows      []*row            `json:"rows"`
+	Means     []*mean           `json:"means,omitempty"`
 	Discarded []discarded       `json:"discarded,omitempty"`
 }
 

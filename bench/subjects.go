@@ -39,6 +39,33 @@ func (b *bench) redises(more ...string) (all []subject) {
 	return all
 }
 
+// redisPrimaries returns these peers as a primary with some replicas.
+func (b *bench) redisPrimaries(replicas int, more ...string) []subject {
+	all := b.redises(append([]string{"--repl-diskless-sync-delay", "0"}, more...)...)
+	for i := range all {
+		alone := all[i].args
+		all[i].replicas, all[i].inOrder, all[i].formed = replicas, true, replicasFollow
+		all[i].args = func(n node) ([]string, error) {
+			args, err := alone(n)
+			if n.i > 0 {
+				args = append(args, "--replicaof", "127.0.0.1", strconv.Itoa(n.ports[0]))
+			}
+			return args, err
+		}
+	}
+	return all
+}
+
+// replicasFollow checks that all replicas are connected to their primary.
+func replicasFollow(ctx context.Context, c *cluster) error {
+	for _, addr := range c.addrs()[c.primaries:] {
+		if err := reports(ctx, addr, "master_link_status:up", "INFO", "replication"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // rldbs returns one rldb for each of -rldb-args, with more arguments before them, and that of -before.
 func (b *bench) rldbs(more ...string) (all []subject) {
 	for _, its := range b.opt.rldbArgs {

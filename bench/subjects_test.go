@@ -34,7 +34,7 @@ func TestSubjects(t *testing.T) {
 		{b.rldbs()[1], "rldb --engine lsm", []string{"--port 3002", "--engine lsm"}},
 		{b.rldbs("--engine", "bitcask", "--fsync", "always")[0], "rldb", []string{"--port 3002", "--engine bitcask", "--fsync always"}},
 		{b.rldbClusters(3)[0], "rldb", []string{"--port 3002", "--n 3 --r 2 --w 2",
-			"--join 127.0.0.1:3001,127.0.0.1:3002,127.0.0.1:3003", "--engine memory", "--dir /data"}},
+			"--join 127.0.0.1:3001,127.0.0.1:3002,127.0.0.1:3003", "--engine memory", "--dir /data/data"}},
 		{b.rldbClusters(3)[1], "rldb --engine lsm", []string{"--engine lsm"}},
 		{b.redises()[0], "redis-server", []string{"--port 3002", "--save "}},
 		{b.redises("--appendonly", "yes")[0], "redis-server", []string{"--port 3002", "--appendonly yes"}},

@@ -17,6 +17,9 @@ type row struct {
 	Unit     string    `json:"unit"`
 	Results  []*result `json:"results"`
 	Notes    []string  `json:"notes,omitempty"`
+	Failed   []string  `json:"failed,omitempty"` // subjects; a note gives the reason
+	Pair     string    `json:"pair,omitempty"`
+	Group    string    `json:"group,omitempty"`
 }
 
 // result holds the figures of a subject, one for each round.
@@ -31,6 +34,7 @@ type point struct {
 	Value     float64 `json:"value"`
 	ServerCPU float64 `json:"server_cpu_us,omitempty"` // for each command
 	ClientCPU float64 `json:"client_cpu_us,omitempty"`
+	Written   float64 `json:"written_bytes,omitempty"`
 	Disturbed string  `json:"disturbed,omitempty"`
 }
 
@@ -50,8 +54,9 @@ func (r *row) result(subject string) *result {
 
 // legend explains the tables.
 const legend = "Figures are medians of the rounds. µs: processor time of the server, user and system, for each command." +
+	" B: bytes that it wrote to files for each." +
 	" In parentheses: the first server's figure divided by this one's, the median of the rounds' ratios." +
-	" -: other processes disturbed every round."
+	" -: other processes disturbed every round, or a note reports a failure."
 
 // markdown formats the rows of a workload as a table, with their notes below it.
 func markdown(rows []*row, notes []string) string {
@@ -64,8 +69,10 @@ func markdown(rows []*row, notes []string) string {
 		}
 	}
 	lines := [][]string{slices.Concat([]string{"", "unit"}, subjects)}
-	for _, s := range subjects {
-		lines[0] = append(lines[0], s+" µs")
+	for _, unit := range []string{" µs", " B"} {
+		for _, s := range subjects {
+			lines[0] = append(lines[0], s+unit)
+		}
 	}
 	for _, r := range rows {
 		line := []string{r.Name, r.Unit}
@@ -78,6 +85,13 @@ func markdown(rows []*row, notes []string) string {
 				cpu = r.cell(subjects[0], s, aims[s][r.Name+cpuAim], serverCPU)
 			}
 			line = append(line, cpu)
+		}
+		for _, s := range subjects {
+			bytes := ""
+			if r.writes() {
+				bytes = r.cell(subjects[0], s, aim{}, written)
+			}
+			line = append(line, bytes)
 		}
 		lines = append(lines, line)
 		for _, note := range r.Notes {
@@ -129,6 +143,15 @@ func (r *row) cell(first, subject string, aim aim, figure func(point) float64) s
 }
 
 func serverCPU(p point) float64 { return p.ServerCPU }
+
+func written(p point) float64 { return p.Written }
+
+// writes reports whether any subject wrote to files in any round.
+func (r *row) writes() bool {
+	return slices.ContainsFunc(r.Results, func(its *result) bool {
+		return slices.ContainsFunc(its.Points, func(p point) bool { return p.Written > 0 })
+	})
+}
 
 // ratio returns a figure of the first subject divided by that of another one: the median of the rounds.
 func (r *row) ratio(first, subject string, figure func(point) float64) (_ float64, ok bool) {

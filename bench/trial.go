@@ -21,6 +21,8 @@ type stage struct {
 	once     bool        // a measurement changes the data, so a disturbed one is not repeated
 	extra    int         // further rounds for each that is asked for, because they are short and vary much
 	summary  bool        // notes compare the processor time of all rows
+	pair     string      // if it is set, the rows count for the means of this pair
+	group    string      // and for those of this group in the pair
 	prepare  measurement // after each start
 	measures []measurement
 }
@@ -42,6 +44,7 @@ type trial struct {
 type reading struct {
 	figures []figure
 	ops     float64 // number of operations, for the CPU time of an operation
+	written float64 // bytes that all operations wrote to files
 
 	usage     usage
 	disturbed string // the reason, if a disturbed run was kept
@@ -199,6 +202,7 @@ func (t *trial) file(r reading, counts bool) {
 		p := point{Round: t.round, Value: f.value, Disturbed: r.disturbed}
 		if f.unit == perSecond {
 			p.ServerCPU, p.ClientCPU = each(r.usage.server, r.ops), each(r.usage.client, r.ops)
+			p.Written = r.written / max(r.ops, 1)
 		}
 		its.Points = append(its.Points, p)
 		if f.note != "" {

@@ -29,6 +29,7 @@ func workloads() []workload {
 		{"durable", "bitcask beside an append-only file, by policy of fsync", 1, durable},
 		{"cluster", "nodes with N=3 R=2 W=2 beside as many primaries with a replica each", 1, clusters},
 		{"exact", "counters and collections on three nodes, beside three primaries with a replica each", 5, exact},
+		{"apps", "what applications do, by group and size; an operation is all commands of a row", 5, apps},
 		{"gap", "how long eight clients cannot write after a node of three is killed or paused", 1, gap},
 	}
 }

@@ -31,7 +31,7 @@ func stagesOf(t *testing.T, w workload, args ...string) map[string]stage {
 func TestStages(t *testing.T) {
 	want := map[string]int{
 		"strings": 5, "types": 2, "defaults": 6, "elements": 18, "cache": 7,
-		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "exact": 2, "gap": 5,
+		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "exact": 2, "gap": 5, "apps": 33,
 	}
 	aimed := map[string]bool{}
 	for _, w := range workloads() {
