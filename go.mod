@@ -11,8 +11,6 @@ require (
 	github.com/redis/go-redis/v9 v9.22.0
 	github.com/spaolacci/murmur3 v1.1.0
 	github.com/tidwall/redcon v1.6.2
-	// Update with care: lua/catch.go uses its private parts, and lua/rewrite.go works around its differences from Lua 5.1.
-	github.com/yuin/gopher-lua v1.1.2
 	golang.org/x/net v0.59.0
 	golang.org/x/sys v0.49.0
 	pgregory.net/rapid v1.3.0

@@ -45,7 +45,12 @@ var layers = map[string]struct{ may, why string }{
 	"collection": {"", "collections must not know where they are stored"},
 	"acl":        {"glob textfile", "users must not know connections, nodes or what commands do"},
 	"eviction":   {"", "policies are pure"},
-	"lua":        {"", "scripts are pure: commands, keys and replies are the Host's"},
+	"lua": {"lua/internal/compile lua/internal/number lua/internal/vm",
+		"scripts are pure: commands, keys and replies are the Host's"},
+	"lua/internal/compile": {"lua/internal/syntax lua/internal/vm", "the compiler must not know the libraries"},
+	"lua/internal/number":  {"", "numbers are pure"},
+	"lua/internal/syntax":  {"lua/internal/number", "the parser must not know the machine"},
+	"lua/internal/vm":      {"lua/internal/number", "the machine must not know the syntax or the libraries"},
 	"command/internal/datatype": {"collection engine eviction glob rdb record replication/replica resp",
 		"a handler only replies and decides: it must not know clients, the server or other nodes"},
 	"command": {`acl collection command/internal/datatype engine eviction glob lua metrics prefetch rdb record replication/coordinator replication/replica resp ring`,
@@ -105,7 +110,6 @@ var only = map[string]string{
 		replication/replica replication/exact cluster engine/bitcask`,
 	module + "/conf":                       ". node internal/cli",
 	"github.com/prometheus/client_golang/": "",
-	"github.com/yuin/gopher-lua":           "lua",
 }
 
 type goPackage struct {

@@ -1,328 +1,243 @@
 package lua
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/number"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
-// baseFunctions returns the functions that are global variables.
-func baseFunctions() map[string]function {
-	return map[string]function{
+// baseFunctions returns the functions that are global variables, except next.
+func baseFunctions() functions {
+	return functions{
 		"assert": baseAssert, "collectgarbage": baseCollectGarbage, "error": baseError, "gcinfo": baseGCInfo,
 		"getmetatable": baseGetMetatable, "ipairs": baseIpairs, "load": baseLoad, "loadstring": baseLoadString,
-		"next": baseNext, "pairs": basePairs, "pcall": basePCall, "rawequal": baseRawEqual, "rawget": baseRawGet,
+		"pairs": basePairs, "pcall": basePCall, "rawequal": baseRawEqual, "rawget": baseRawGet,
 		"rawset": baseRawSet, "select": baseSelect, "setmetatable": baseSetMetatable, "tonumber": baseToNumber,
 		"tostring": baseToString, "type": baseType, "unpack": baseUnpack, "xpcall": baseXPCall,
 	}
 }
 
-func baseAssert(s *State, l *vm.LState) int {
-	if vm.LVIsFalse(s.any(l, 1)) {
-		message := "assertion failed!"
-		if l.Get(2) != vm.LNil {
-			message = s.str(l, 2)
-		}
-		l.RaiseError("%s", message)
+func baseAssert(l *vm.Machine) int {
+	if !l.Any(1).Truth() {
+		l.Errorf("%s", l.StrOr(2, "assertion failed!"))
 	}
-	return l.GetTop()
+	return l.Top()
 }
 
-// baseCollectGarbage does nothing, because the collector serves the whole process.
-func baseCollectGarbage(s *State, l *vm.LState) int {
-	if l.GetTop() > 0 && s.str(l, 1) == "count" {
-		return baseGCInfo(s, l)
+// baseCollectGarbage frees nothing, because the collector serves the whole process. It only updates the count.
+func baseCollectGarbage(l *vm.Machine) int {
+	switch l.StrOr(1, "collect") {
+	case "count":
+		return l.PushNumber(float64(l.Used()) / 1024)
+	case "collect":
+		l.Collect()
 	}
-	return push(l, 0)
+	return l.PushNumber(0)
 }
 
-func baseGCInfo(s *State, l *vm.LState) int { return push(l, 32+float64(s.meter.fresh)/1024) }
+func baseGCInfo(l *vm.Machine) int { return l.Push(vm.Int(l.Used() / 1024)) }
 
-func baseError(s *State, l *vm.LState) int {
-	v, level := l.Get(1), s.intOr(l, 2, 1)
-	if text, ok := toString(v); ok && level > 0 {
-		v = vm.LString(where(l, level) + text)
-	}
-	l.Error(v, 0)
+func baseError(l *vm.Machine) int {
+	raiseAt(l, l.Arg(1), l.IntOr(2, 1))
 	return 0
 }
 
-// where returns the place of a function as errors begin with it: 1 is the caller of this one.
-func where(l *vm.LState, level int) string {
-	at, ok := l.GetStack(level)
-	if !ok {
-		return ""
+// raiseAt raises an error. If that is a string or a number, it begins with the place of the function at a level.
+func raiseAt(l *vm.Machine, v vm.Value, level int) {
+	if text, ok := v.ToString(); ok && level > 0 {
+		out := l.Buffer()
+		out.WriteString(l.Where(level))
+		out.WriteString(text)
+		v = out.Finish()
 	}
-	if _, err := l.GetInfo("Sl", at, vm.LNil); err != nil || at.CurrentLine <= 0 {
-		return ""
+	l.Raise(v)
+}
+
+// metafield returns a field of a value's metatable.
+func metafield(l *vm.Machine, v vm.Value, name string) vm.Value {
+	if meta := l.Metatable(v); meta != nil {
+		return meta.Field(name)
 	}
-	return at.Source + ":" + strconv.Itoa(at.CurrentLine) + ": "
+	return vm.Nil
 }
 
-func baseGetMetatable(s *State, l *vm.LState) int {
-	v := s.any(l, 1)
-	if t, ok := v.(*vm.LTable); ok && s.behind(t) != t {
-		if s.behind(t) == s.globals {
-			l.Push(s.ofGlobals)
-		} else {
-			l.Push(vm.LNil)
-		}
-		return 1
+func baseGetMetatable(l *vm.Machine) int {
+	meta := l.Metatable(l.Any(1))
+	if meta == nil {
+		return l.Push(vm.Nil)
 	}
-	if v.Type() == vm.LTString {
-		l.Push(s.ofStrings)
-		return 1
+	if shown := meta.Field("__metatable"); shown != vm.Nil {
+		return l.Push(shown)
 	}
-	l.Push(l.GetMetatable(v))
-	return 1
+	return l.Push(meta.Value())
 }
 
-func baseSetMetatable(s *State, l *vm.LState) int {
-	t := s.openTable(l, 1)
-	if _, ok := l.Get(2).(*vm.LTable); !ok && (l.Get(2) != vm.LNil || l.GetTop() < 2) {
-		s.argError(l, 2, "nil or table expected")
+func baseSetMetatable(l *vm.Machine) int {
+	t, meta := l.Table(1), l.Arg(2).Table()
+	if meta == nil && (l.Arg(2) != vm.Nil || l.Top() < 2) {
+		l.ArgError(2, "nil or table expected")
 	}
-	if l.GetMetaField(t, "__metatable") != vm.LNil {
-		l.RaiseError("cannot change a protected metatable")
+	if metafield(l, t.Value(), "__metatable") != vm.Nil {
+		l.Errorf("cannot change a protected metatable")
 	}
-	l.SetMetatable(t, l.Get(2))
-	l.SetTop(1)
-	return 1
+	l.OpenTable(1).SetMetatable(meta)
+	return l.Push(t.Value())
 }
 
-func baseNext(s *State, l *vm.LState) int {
-	key, value := s.table(l, 1).Next(l.Get(2))
-	l.Push(key)
-	if key == vm.LNil {
-		return 1
+func basePairs(l *vm.Machine) int {
+	t := l.Table(1)
+	return l.Push(vm.NextFunction) + l.Push(t.Value()) + l.Push(vm.Nil)
+}
+
+func baseIpairs(l *vm.Machine) int {
+	t := l.Table(1)
+	return l.Push(vm.IpairsFunction) + l.Push(t.Value()) + l.PushNumber(0)
+}
+
+func baseRawEqual(l *vm.Machine) int { return l.Push(vm.Bool(l.RawEqual(l.Any(1), l.Any(2)))) }
+
+func baseRawGet(l *vm.Machine) int { return l.Push(l.Get(l.Table(1), l.Any(2))) }
+
+func baseRawSet(l *vm.Machine) int {
+	l.Set(l.OpenTable(1), l.Any(2), l.Any(3))
+	return l.Push(l.Arg(1))
+}
+
+func baseSelect(l *vm.Machine) int {
+	n := l.Top()
+	if text, _ := l.Arg(1).Text(); strings.HasPrefix(text, "#") {
+		return l.Push(vm.Int(n - 1))
 	}
-	l.Push(value)
-	return 2
-}
-
-func basePairs(s *State, l *vm.LState) int {
-	s.table(l, 1)
-	t := l.Get(1)
-	l.Push(s.next)
-	l.Push(t)
-	l.Push(vm.LNil)
-	return 3
-}
-
-func baseIpairs(s *State, l *vm.LState) int {
-	s.table(l, 1)
-	t := l.Get(1)
-	l.Push(s.nextIndex)
-	l.Push(t)
-	l.Push(vm.LNumber(0))
-	return 3
-}
-
-// nextIndex is the iterator of ipairs.
-func nextIndex(s *State, l *vm.LState) int {
-	i := s.int(l, 2) + 1
-	v := s.table(l, 1).RawGet(vm.LNumber(i))
-	if v == vm.LNil {
-		return 0
-	}
-	l.Push(vm.LNumber(i))
-	l.Push(v)
-	return 2
-}
-
-func baseRawEqual(s *State, l *vm.LState) int {
-	l.Push(vm.LBool(l.RawEqual(s.any(l, 1), s.any(l, 2))))
-	return 1
-}
-
-func baseRawGet(s *State, l *vm.LState) int {
-	l.Push(s.table(l, 1).RawGet(s.any(l, 2)))
-	return 1
-}
-
-func baseRawSet(s *State, l *vm.LState) int {
-	t := s.openTable(l, 1)
-	l.RawSet(t, s.any(l, 2), s.any(l, 3))
-	l.SetTop(1)
-	return 1
-}
-
-func baseSelect(s *State, l *vm.LState) int {
-	n := l.GetTop()
-	if v, ok := l.Get(1).(vm.LString); ok && strings.HasPrefix(string(v), "#") {
-		return push(l, float64(n-1))
-	}
-	i := s.int(l, 1)
+	i := l.Int(1)
 	if i < 0 {
 		i += n
 	}
 	if i < 1 {
-		s.argError(l, 1, "index out of range")
+		l.ArgError(1, "index out of range")
 	}
 	return max(n-i, 0)
 }
 
-func baseToNumber(s *State, l *vm.LState) int {
-	base := s.intOr(l, 2, 10)
+func baseToNumber(l *vm.Machine) int {
+	base := l.IntOr(2, 10)
 	var f float64
 	var ok bool
 	if base == 10 {
-		f, ok = toNumber(s.any(l, 1))
+		f, ok = l.ToNumber(l.Any(1))
 	} else {
-		text := s.str(l, 1)
+		text := l.Str(1)
 		if base < 2 || base > 36 {
-			s.argError(l, 2, "base out of range")
+			l.ArgError(2, "base out of range")
 		}
-		f, ok = parseInBase(text, base)
+		l.Spend(len(text))
+		f, ok = number.ParseInBase(text, base)
 	}
 	if !ok {
-		l.Push(vm.LNil)
-		return 1
+		return l.Push(vm.Nil)
 	}
-	return push(l, f)
+	return l.PushNumber(f)
 }
 
-func baseToString(s *State, l *vm.LState) int {
-	l.Push(s.toText(l, s.any(l, 1)))
-	return 1
+func baseToString(l *vm.Machine) int {
+	v := l.Any(1)
+	if handler := metafield(l, v, "__tostring"); handler != vm.Nil {
+		return l.Push(l.Apply(handler, v))
+	}
+	if v.IsString() {
+		return l.Push(v)
+	}
+	out := l.Buffer()
+	if !out.WriteValue(v) {
+		out.WriteString(plainText(v))
+	}
+	return l.Push(out.Finish())
 }
 
-// toText is tostring.
-func (s *State) toText(l *vm.LState, v vm.LValue) vm.LValue {
-	if l.GetMetaField(v, "__tostring") != vm.LNil {
-		return l.CallMeta(v, "__tostring")
+// plainText is tostring without metamethods.
+func plainText(v vm.Value) string {
+	switch v.Kind() {
+	case vm.KindNil:
+		return "nil"
+	case vm.KindBool:
+		return strconv.FormatBool(v.Truth())
+	case vm.KindUserdata:
+		return "userdata: (nil)"
+	case vm.KindString, vm.KindNumber:
+		text, _ := v.ToString()
+		return text
 	}
-	if text, ok := toString(v); ok {
-		return vm.LString(text)
-	}
-	return vm.LString(v.String())
+	return fmt.Sprintf("%s: %#x", v.Kind(), v.Address())
 }
 
-func baseType(s *State, l *vm.LState) int { return pushString(l, s.any(l, 1).Type().String()) }
+func baseType(l *vm.Machine) int { return l.Push(vm.String(l.Any(1).Kind().String())) }
 
-func baseUnpack(s *State, l *vm.LState) int {
-	t := s.table(l, 1)
-	from := s.intOr(l, 2, 1)
-	to := 0
-	if l.Get(3) == vm.LNil {
-		to = s.size(t)
-	} else {
-		to = s.int(l, 3)
-	}
+func baseUnpack(l *vm.Machine) int {
+	t := l.Table(1)
+	from, to := l.IntOr(2, 1), l.IntOr(3, t.Len())
 	if from > to {
 		return 0
 	}
 	n := to - from + 1
-	if n <= 0 || n > maxUnpack-l.GetTop() {
-		l.RaiseError("too many results to unpack")
+	if n <= 0 || n > maxUnpack-l.Top() {
+		l.Errorf("too many results to unpack")
 	}
-	for i := from; i <= to; i++ {
-		l.Push(t.RawGet(vm.LNumber(i)))
+	l.Spend(n)
+	for i := range n {
+		l.Push(t.Element(from + i))
 	}
 	return n
 }
 
 // basePCall calls a function. After an error, it returns false and the error. As in Redis, the error of a
 // command is a string.
-func basePCall(s *State, l *vm.LState) int {
-	if l.GetTop() == 0 {
-		l.Push(vm.LFalse)
-		return 1
+func basePCall(l *vm.Machine) int {
+	if l.Top() == 0 {
+		return l.Push(vm.False)
 	}
-	n := s.protected(l, l.GetTop()-1, nil)
-	if t, ok := l.Get(-1).(*vm.LTable); ok && l.Get(1) == vm.LFalse {
-		if text, ok := t.RawGetString("err").(vm.LString); ok {
-			l.Pop(1)
-			l.Push(text)
+	raised, ok := l.ProtectedCall(l.Top()-1, vm.All)
+	if ok {
+		return succeeded(l)
+	}
+	if t := raised.Table(); t != nil {
+		if text := t.Field("err"); text.IsString() || text.IsNumber() {
+			raised = text
 		}
 	}
-	return n
+	return l.Push(vm.False) + l.Push(raised)
 }
 
-func baseXPCall(s *State, l *vm.LState) int {
-	handler, _ := s.any(l, 2).(*vm.LFunction)
-	l.SetTop(1)
-	return s.protected(l, 0, handler)
+// succeeded puts true before all values on the stack, and returns their number.
+func succeeded(l *vm.Machine) int {
+	l.Push(vm.Nil)
+	all := l.Values(1)
+	copy(all[1:], all)
+	all[0] = vm.True
+	return len(all)
 }
 
-// protected calls the function at index 1 with n arguments, and pushes the results of pcall. handler
-// converts the error, unless it is nil.
-func (s *State) protected(l *vm.LState, n int, handler *vm.LFunction) int {
-	if err := s.catch(l, n, vm.MultRet, s.keepError, handler); err != nil {
-		l.SetTop(0)
-		l.Push(vm.LFalse)
-		l.Push(errorValue(err))
-		return 2
-	}
-	l.Insert(vm.LTrue, 1)
-	return l.GetTop()
-}
+// maxHandlerCalls is the number of times that the handler of xpcall gets an error, if it fails itself.
+const maxHandlerCalls = 200
 
-func errorValue(err error) vm.LValue {
-	if e, ok := err.(*vm.ApiError); ok {
-		return e.Object
+func baseXPCall(l *vm.Machine) int {
+	handler := l.Any(2)
+	l.SetTop(2)
+	l.Push(l.Arg(1))
+	raised, ok := l.ProtectedCall(0, vm.All)
+	if ok {
+		l.Values(2)[0] = vm.True
+		return l.Top() - 1
 	}
-	return vm.LString(err.Error())
-}
-
-func baseLoadString(s *State, l *vm.LState) int {
-	text := s.str(l, 1)
-	name := text
-	if l.Get(2) != vm.LNil {
-		name = s.str(l, 2)
-	}
-	return s.load(l, text, name)
-}
-
-// baseLoad loads a script that a function returns in parts.
-func baseLoad(s *State, l *vm.LState) int {
-	part, ok := l.Get(1).(*vm.LFunction)
-	if !ok {
-		s.typeError(l, 1, "function")
-	}
-	name := "=(load)"
-	if l.Get(2) != vm.LNil {
-		name = s.str(l, 2)
-	}
-	var text strings.Builder
-	for {
-		l.Push(part)
-		l.Call(0, 1)
-		v := l.Get(-1)
-		l.Pop(1)
-		next, ok := toString(v)
-		if v != vm.LNil && !ok {
-			l.RaiseError("reader function must return a string")
+	l.Push(vm.False)
+	for i := 0; i < maxHandlerCalls && handler.Function() != nil; i++ {
+		l.Push(handler)
+		l.Push(raised)
+		raised, ok = l.ProtectedCall(1, 1)
+		if ok {
+			return 2
 		}
-		if next == "" {
-			return s.load(l, text.String(), name)
-		}
-		s.meter.grow(l, text.Len()+len(next))
-		text.WriteString(next)
 	}
-}
-
-// load pushes a function that runs a script, or nil and the reason why it cannot be compiled.
-func (s *State) load(l *vm.LState, text, name string) int {
-	s.meter.spend(l, len(text))
-	script, err := CompileLibrary(text, chunkName(name))
-	if err != nil {
-		l.Push(vm.LNil)
-		return 1 + pushString(l, err.Error())
-	}
-	l.Push(l.NewFunctionFromProto(script.proto))
-	return 1
-}
-
-// chunkName returns the name of a loaded script as errors show it.
-func chunkName(name string) string {
-	if strings.HasPrefix(name, "=") || strings.HasPrefix(name, "@") {
-		return name[1:min(len(name), 60)]
-	}
-	line, _, more := strings.Cut(name, "\n")
-	if more || len(line) > 44 {
-		line = line[:min(len(line), 41)] + "..."
-	}
-	return `[string "` + line + `"]`
+	return 1 + l.Push(vm.String("error in error handling"))
 }

@@ -1,98 +1,75 @@
 package lua
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	vm "github.com/yuin/gopher-lua"
-	"github.com/yuin/gopher-lua/parse"
+	"github.com/rldb/rldb/lua/internal/compile"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
 // Script is a compiled script. Any number of States may run it at the same time.
 type Script struct {
-	proto *vm.FunctionProto
-	names *names
+	main vm.Value
 }
 
 // Compile compiles a script for EVAL. The name is that of the script in errors.
 func Compile(text, name string) (*Script, error) {
-	if err := checkSource(text, name); err != nil {
-		return nil, err
+	p, err := compile.Compile(text, name)
+	if err != nil {
+		return nil, fmt.Errorf("%s:%w", name, err)
 	}
-	if s, err := compile(text, name, text); err == nil {
-		return s, nil
-	}
-	return compile(text, name, "") // it needs fewer variables
+	return &Script{vm.Main(p)}, nil
 }
 
 // CompileLibrary compiles a library of functions, or a part of a script.
-func CompileLibrary(text, name string) (*Script, error) {
-	if err := checkSource(text, name); err != nil {
-		return nil, err
-	}
-	return compile(text, name, "")
+func CompileLibrary(text, name string) (*Script, error) { return Compile(text, name) }
+
+func baseLoadString(l *vm.Machine) int {
+	text := l.Str(1)
+	return load(l, text, l.StrOr(2, text))
 }
 
-// compile compiles a script. constant is its text if its global variables do not change: see constants.
-func compile(text, name, constant string) (s *Script, err error) {
-	defer func() {
-		if p := recover(); p != nil { // the compiler has limits that it does not check
-			s, err = nil, fmt.Errorf("%s:1: function or expression too complex", name)
+// baseLoad loads a script that a function returns in parts.
+func baseLoad(l *vm.Machine) int {
+	name, reader := l.StrOr(2, "=(load)"), l.Function(1)
+	out := l.Buffer()
+	for {
+		length := out.Len()
+		if part := l.Apply(reader); !out.WriteValue(part) && part != vm.Nil {
+			l.Errorf("reader function must return a string")
 		}
-	}()
-	chunk, err := parse.Parse(strings.NewReader(text), name)
-	if err != nil {
-		return nil, syntaxError(err, text, name)
-	}
-	chunk, names, err := rewrite(chunk, constant)
-	if err != nil {
-		return nil, fmt.Errorf("%s:1: %w", name, err)
-	}
-	proto, err := vm.Compile(chunk, name)
-	if err != nil {
-		return nil, syntaxError(err, text, name)
-	}
-	proto.IsVarArg &^= vm.VarArgNeedsArg
-	if !strings.Contains(text, "arg") {
-		dropArg(proto)
-	}
-	trim(proto)
-	return &Script{proto, names}, nil
-}
-
-// trim frees the unused parts of the memory that the compiler has reserved for each function.
-func trim(p *vm.FunctionProto) {
-	p.Code = slices.Clone(p.Code)
-	p.Constants = slices.Clone(p.Constants)
-	p.DbgSourcePositions = slices.Clone(p.DbgSourcePositions)
-	p.DbgCalls = append([]vm.DbgCall(nil), p.DbgCalls...) // Clone would keep the memory of an empty one
-	for _, inner := range p.FunctionPrototypes {
-		trim(inner)
+		if out.Len() == length {
+			text, _ := out.Finish().Text()
+			return load(l, text, name)
+		}
 	}
 }
 
-// dropArg makes functions with a variable number of arguments not put them into the table arg, which
-// Lua 5.0 had. That takes longer than many scripts.
-func dropArg(proto *vm.FunctionProto) {
-	proto.IsVarArg &^= vm.VarArgNeedsArg
-	for _, p := range proto.FunctionPrototypes {
-		dropArg(p)
+// load pushes a function that runs a script, or nil and the reason why it cannot be compiled.
+func load(l *vm.Machine, text, name string) int {
+	l.Spend(256 + 16*len(text))
+	p, err := compile.Compile(text, chunkName(name, 60))
+	if err != nil {
+		return l.Push(vm.Nil) + l.PushString(chunkName(name, 80)+":"+err.Error())
 	}
+	return l.Push(l.Load(p))
 }
 
-// syntaxError returns an error in the form of Lua's.
-func syntaxError(err error, text, name string) error {
-	var parsed *parse.Error
-	var compiled *vm.CompileError
+// chunkName returns the name of a loaded script as errors show it, with fewer than size bytes.
+func chunkName(name string, size int) string {
 	switch {
-	case errors.As(err, &compiled):
-		return fmt.Errorf("%s:%d: %s", name, compiled.Line, compiled.Message)
-	case !errors.As(err, &parsed):
-		return fmt.Errorf("%s:1: %w", name, err)
-	case parsed.Pos.Line < 0:
-		return fmt.Errorf("%s:%d: %s near '<eof>'", name, 1+strings.Count(text, "\n"), parsed.Message)
+	case strings.HasPrefix(name, "@") && len(name) > size-7:
+		return "..." + name[len(name)-size+8:]
+	case strings.HasPrefix(name, "="), strings.HasPrefix(name, "@"):
+		return strings.Clone(name[1:min(len(name), size)])
 	}
-	return fmt.Errorf("%s:%d: %s near '%s'", name, parsed.Pos.Line, parsed.Message, parsed.Token)
+	line := name[:min(len(name), size-17)]
+	if end := strings.IndexAny(line, "\r\n"); end >= 0 {
+		line = line[:end]
+	}
+	if len(line) < len(name) {
+		line += "..."
+	}
+	return `[string "` + line + `"]`
 }

@@ -1,123 +1,49 @@
 package lua
 
-import (
-	"errors"
+import "github.com/rldb/rldb/lua/internal/vm"
 
-	vm "github.com/yuin/gopher-lua"
-)
-
-const (
-	maxNested   = 100 // coroutines that have resumed one another
-	spareValues = 200 // local variables of a function
-)
-
-func coroutineFunctions() map[string]function {
-	return map[string]function{
+func coroutineFunctions() functions {
+	return functions{
 		"create": coroutineCreate, "resume": coroutineResume, "running": coroutineRunning,
-		"status": coroutineStatus, "wrap": coroutineWrap, "yield": coroutineYield,
+		"status": coroutineStatus, "wrap": coroutineWrap, "yield": vm.Yield,
 	}
 }
 
-// newThread makes a coroutine for the function at index 1. The threads of a script share its meter.
-func (s *State) newThread(l *vm.LState) *vm.LState {
-	body, ok := l.Get(1).(*vm.LFunction)
-	if !ok || body.IsG {
-		s.argError(l, 1, "Lua function expected")
+func coroutineCreate(l *vm.Machine) int {
+	if body := l.Arg(1).Function(); body == nil || body.IsNative() {
+		l.ArgError(1, "Lua function expected")
 	}
-	s.meter.grow(l, 16<<10) // its stack
-	th, cancel := l.NewThread()
-	cancel()
-	th.SetContext(&s.meter)
-	s.bodies[th] = body
-	return th
+	return l.Push(l.NewThread(l.Arg(1)).Value())
 }
 
-func coroutineCreate(s *State, l *vm.LState) int {
-	l.Push(s.newThread(l))
-	return 1
+func threadArg(l *vm.Machine) *vm.Thread {
+	t := l.Arg(1).Thread()
+	if t == nil {
+		l.ArgError(1, "coroutine expected")
+	}
+	return t
 }
 
-func (s *State) thread(l *vm.LState) *vm.LState {
-	th, ok := l.Get(1).(*vm.LState)
+func coroutineResume(l *vm.Machine) int {
+	n, ok := l.Resume(threadArg(l), l.Top()-1)
+	l.Values(1)[0] = vm.Bool(ok)
+	return 1 + n
+}
+
+func coroutineWrap(l *vm.Machine) int {
+	coroutineCreate(l)
+	return l.Push(l.Bind(resumeWrapped, l.Arg(l.Top())))
+}
+
+// resumeWrapped is the function that coroutine.wrap returns. It keeps the coroutine.
+func resumeWrapped(l *vm.Machine) int {
+	n, ok := l.Resume(l.Bound(0).Thread(), l.Top())
 	if !ok {
-		s.argError(l, 1, "coroutine expected")
+		raiseAt(l, l.Arg(1), 1)
 	}
-	return th
+	return n
 }
 
-func coroutineResume(s *State, l *vm.LState) int {
-	th := s.thread(l)
-	results, err := s.resume(l, th, 2)
-	if err != nil {
-		l.Push(vm.LFalse)
-		l.Push(errorValue(err))
-		return 2
-	}
-	l.Push(vm.LTrue)
-	for _, v := range results {
-		l.Push(v)
-	}
-	return 1 + len(results)
-}
+func coroutineRunning(l *vm.Machine) int { return l.Push(l.Running()) }
 
-// resume continues a thread with the arguments from number `from` on.
-func (s *State) resume(l, th *vm.LState, from int) ([]vm.LValue, error) {
-	var args []vm.LValue
-	for i := from; i <= l.GetTop(); i++ {
-		args = append(args, l.Get(i))
-	}
-	what := ""
-	switch {
-	case th.Dead:
-		what = "dead"
-	case th == l:
-		what = "running"
-	case th.Parent != nil:
-		what = "normal"
-	}
-	if what != "" {
-		return nil, errors.New("cannot resume " + what + " coroutine")
-	}
-	if s.nested >= maxNested {
-		return nil, errors.New("C stack overflow")
-	}
-	s.nested++
-	defer func() { s.nested-- }()
-	for range spareValues { // gopher-lua leaves variables that get no argument as they are
-		th.Push(vm.LNil)
-	}
-	th.Pop(spareValues)
-	state, err, results := l.Resume(th, s.bodies[th], args...)
-	if state == vm.ResumeOK && !th.Dead { // it has ended with return coroutine.yield(…), and must not begin again
-		s.bodies[th] = s.passOn
-	}
-	return results, err
-}
-
-func coroutineWrap(s *State, l *vm.LState) int {
-	th := s.newThread(l)
-	l.Push(s.l.NewFunction(func(l *vm.LState) int {
-		results, err := s.resume(l, th, 1)
-		if err != nil {
-			l.Error(errorValue(err), 0)
-		}
-		for _, v := range results {
-			l.Push(v)
-		}
-		return len(results)
-	}))
-	return 1
-}
-
-func coroutineYield(_ *State, _ *vm.LState) int { return -1 }
-
-func coroutineRunning(s *State, l *vm.LState) int {
-	if l == s.l {
-		l.Push(vm.LNil)
-	} else {
-		l.Push(l)
-	}
-	return 1
-}
-
-func coroutineStatus(s *State, l *vm.LState) int { return pushString(l, l.Status(s.thread(l))) }
+func coroutineStatus(l *vm.Machine) int { return l.Push(vm.String(threadArg(l).Status())) }

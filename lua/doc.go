@@ -4,9 +4,9 @@
 // interpreter, and runs one script after another. The script calls commands by means of a Host. The
 // package is pure: it must not know what commands do, what a key is, or who reads the result.
 //
-// The interpreter is gopher-lua. This package corrects the differences from Lua 5.1 that scripts can
-// notice. Compile changes the syntax tree for that (rewrite.go), and all libraries are written here.
+// This package has the libraries. The language is in the internal packages syntax, compile and vm:
+// see docs/internals/lua.md.
 //
-// Invariant: no script can end the process, or use time, memory or stack without a bound. The meter
-// counts what a script uses, and ends it. LState.SetMx must never be called, because it exits.
+// Invariant: no script can end the process, or use time, memory or stack without a bound. Each library
+// function reports its work to the machine with Spend, and its memory with Allocate.
 package lua

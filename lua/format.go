@@ -1,55 +1,55 @@
 package lua
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/number"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
 // stringFormat is string.format, whose formats are those of C.
-func stringFormat(s *State, l *vm.LState) int {
-	format := s.str(l, 1)
-	var out bytes.Buffer
+func stringFormat(l *vm.Machine) int {
+	format := l.Str(1)
+	out := l.Buffer()
 	for arg := 2; ; arg++ {
 		var found bool
-		format, found = copyText(&out, format)
+		l.Spend(16)
+		format, found = copyText(out, format)
 		if !found {
 			break
 		}
 		form := verbForm(l, format)
-		if len(form) == len(format) || arg > l.GetTop() {
-			s.argError(l, arg, "no value")
+		if len(form) == len(format) || arg > l.Top() {
+			l.ArgError(arg, "no value")
 		}
 		verb := format[len(form)]
 		format = format[len(form)+1:]
-		s.formatOne(l, &out, form, verb, arg)
+		formatOne(l, out, form, verb, arg)
 	}
-	s.meter.grow(l, out.Len())
-	return pushString(l, out.String())
+	return l.Push(out.Finish())
 }
 
 // copyText copies the text up to the next directive, and returns what follows its %.
-func copyText(out *bytes.Buffer, format string) (rest string, found bool) {
+func copyText(out vm.Buffer, format string) (rest string, found bool) {
 	for {
 		before, after, found := strings.Cut(format, "%")
 		out.WriteString(before)
 		if !found || !strings.HasPrefix(after, "%") {
 			return after, found
 		}
-		out.WriteByte('%')
+		out.Byte('%')
 		format = after[1:]
 	}
 }
 
 // verbForm returns the flags, width and precision at the start of a directive.
-func verbForm(l *vm.LState, format string) string {
+func verbForm(l *vm.Machine, format string) string {
 	n := len(format) - len(strings.TrimLeft(format, "-+ #0"))
 	if n > 5 {
-		l.RaiseError("invalid format (repeated flags)")
+		l.Errorf("invalid format (repeated flags)")
 	}
 	digits := func() {
 		for i := 0; i < 2 && n < len(format) && isDigit(format[n]); i++ {
@@ -62,53 +62,54 @@ func verbForm(l *vm.LState, format string) string {
 		digits()
 	}
 	if n < len(format) && isDigit(format[n]) {
-		l.RaiseError("invalid format (width or precision too long)")
+		l.Errorf("invalid format (width or precision too long)")
 	}
 	return format[:n]
 }
 
 // formatOne writes one argument. form has the flags, the width and the precision.
-func (s *State) formatOne(l *vm.LState, out *bytes.Buffer, form string, verb byte, arg int) {
+func formatOne(l *vm.Machine, out vm.Buffer, form string, verb byte, arg int) {
 	switch verb {
 	case 'c':
-		fmt.Fprintf(out, "%"+strings.Trim(form, "+ #0")+"s", string([]byte{byte(s.int(l, arg))}))
+		size, _, _ := strings.Cut(form, ".")
+		writeString(out, size, strings.TrimPrefix(string([]byte{byte(l.Int(arg))}), "\x00"))
 	case 'd', 'i':
 		if form == "" {
-			out.Write(strconv.AppendInt(out.AvailableBuffer(), int64(toInt(s.num(l, arg))), 10))
+			var digits [20]byte
+			out.Write(strconv.AppendInt(digits[:0], int64(l.Int(arg)), 10))
 			return
 		}
-		fmt.Fprintf(out, "%"+form+"d", toInt(s.num(l, arg)))
+		fmt.Fprintf(out, "%"+form+"d", number.ToInt(l.Num(arg)))
 	case 'u':
-		fmt.Fprintf(out, "%"+form+"d", toUint(s.num(l, arg)))
+		fmt.Fprintf(out, "%"+form+"d", toUint(l.Num(arg)))
 	case 'o', 'x', 'X':
-		fmt.Fprintf(out, "%"+form+string(verb), toUint(s.num(l, arg)))
+		fmt.Fprintf(out, "%"+form+string(verb), toUint(l.Num(arg)))
 	case 'e', 'E', 'f', 'g', 'G':
-		formatFloat(out, form, verb, s.num(l, arg))
+		formatFloat(out, form, verb, l.Num(arg))
 	case 'q':
-		text := s.str(l, arg)
-		s.room(l, out, 4*len(text))
+		text := l.Str(arg)
+		l.Spend(len(text))
 		quote(out, text)
 	case 's':
-		text := s.str(l, arg)
-		if form == "" && len(text) >= 100 {
-			s.room(l, out, len(text))
+		text := l.Str(arg)
+		if len(text) >= 100 && !strings.Contains(form, ".") {
 			out.WriteString(text)
 			return
 		}
-		text, _, _ = strings.Cut(text, "\x00")
+		text, _, _ = strings.Cut(text[:min(len(text), 100)], "\x00")
 		if form == "" {
 			out.WriteString(text)
 			return
 		}
 		writeString(out, form, text)
 	default:
-		l.RaiseError("invalid option '%%%c' to 'format'", verb)
+		l.Errorf("invalid option '%%%c' to 'format'", verb)
 	}
 }
 
 // writeString writes a string with a width and a precision in bytes. Those of package fmt are in
 // characters.
-func writeString(out *bytes.Buffer, form, text string) {
+func writeString(out vm.Buffer, form, text string) {
 	left := strings.Contains(form, "-")
 	sizes, after, cut := strings.Cut(strings.TrimLeft(form, "-+ #0"), ".")
 	width, _ := strconv.Atoi(sizes) // no digits mean 0
@@ -129,12 +130,12 @@ func toUint(f float64) uint64 {
 	if f >= 1<<63 && f < 1<<64 {
 		return uint64(f)
 	}
-	return uint64(toInt(f))
+	return uint64(number.ToInt(f))
 }
 
-func formatFloat(out *bytes.Buffer, form string, verb byte, f float64) {
+func formatFloat(out vm.Buffer, form string, verb byte, f float64) {
 	if math.IsInf(f, 0) || math.IsNaN(f) {
-		text := unusualNumber(f)
+		text := number.Unusual(f)
 		if verb < 'a' {
 			text = strings.ToUpper(text)
 		}
@@ -152,20 +153,20 @@ func formatFloat(out *bytes.Buffer, form string, verb byte, f float64) {
 }
 
 // quote writes a string such that Lua can read it.
-func quote(out *bytes.Buffer, text string) {
-	out.WriteByte('"')
+func quote(out vm.Buffer, text string) {
+	out.Byte('"')
 	for i := range len(text) {
 		switch c := text[i]; c {
 		case '"', '\\', '\n':
-			out.WriteByte('\\')
-			out.WriteByte(c)
+			out.Byte('\\')
+			out.Byte(c)
 		case '\r':
 			out.WriteString(`\r`)
 		case 0:
 			out.WriteString(`\000`)
 		default:
-			out.WriteByte(c)
+			out.Byte(c)
 		}
 	}
-	out.WriteByte('"')
+	out.Byte('"')
 }

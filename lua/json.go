@@ -1,10 +1,11 @@
 package lua
 
 import (
-	"bytes"
 	"math"
+	"strconv"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/number"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
 // jsonOptions are the settings of cjson. Each script starts with the default ones.
@@ -23,8 +24,8 @@ var defaultJSON = jsonOptions{ratio: 2, safe: 10, encodeDepth: 1000, decodeDepth
 	decodeInvalid: true, keepBuffer: true}
 
 // jsonLibrary returns the table cjson.
-func (s *State) jsonLibrary() *vm.LTable {
-	t := s.library(map[string]function{
+func jsonLibrary(l *vm.Machine) *vm.Table {
+	t := library(l, functions{
 		"new": jsonNew, "encode": jsonEncode, "decode": jsonDecode, "encode_sparse_array": jsonSparseArray,
 		"encode_max_depth":        jsonInt(1, math.MaxInt32, func(o *jsonOptions) *int { return &o.encodeDepth }),
 		"decode_max_depth":        jsonInt(1, math.MaxInt32, func(o *jsonOptions) *int { return &o.decodeDepth }),
@@ -33,113 +34,109 @@ func (s *State) jsonLibrary() *vm.LTable {
 		"encode_invalid_numbers":  jsonBool(func(o *jsonOptions) *bool { return &o.encodeInvalid }),
 		"decode_invalid_numbers":  jsonBool(func(o *jsonOptions) *bool { return &o.decodeInvalid }),
 	})
-	t.RawSetString("null", s.null)
-	t.RawSetString("_NAME", vm.LString("cjson"))
-	t.RawSetString("_VERSION", vm.LString("2.1.0"))
+	l.SetField(t, "null", vm.Null)
+	l.SetField(t, "_NAME", vm.String("cjson"))
+	l.SetField(t, "_VERSION", vm.String("2.1.0"))
 	return t
 }
 
 // jsonNew is cjson.new. The new table shares its settings with all others.
-func jsonNew(s *State, l *vm.LState) int {
-	l.Push(s.jsonLibrary())
-	return 1
+func jsonNew(l *vm.Machine) int {
+	return l.Push(jsonLibrary(l).Value())
 }
 
 // jsonInt returns the function that reads and changes a setting.
-func jsonInt(least, most int, setting func(*jsonOptions) *int) function {
-	return func(s *State, l *vm.LState) int {
-		s.setJSONInt(l, 1, least, most, setting(&s.json))
-		return push(l, float64(*setting(&s.json)))
+func jsonInt(least, most int, setting func(*jsonOptions) *int) vm.Native {
+	return func(l *vm.Machine) int {
+		setJSONInt(l, 1, least, most, setting(&stateOf(l).json))
+		return l.PushNumber(float64(*setting(&stateOf(l).json)))
 	}
 }
 
-func (s *State) setJSONInt(l *vm.LState, n, least, most int, to *int) {
-	if l.Get(n) == vm.LNil {
+func setJSONInt(l *vm.Machine, n, least, most int, to *int) {
+	if l.Arg(n) == vm.Nil {
 		return
 	}
-	v := s.int(l, n)
+	v := l.Int(n)
 	if v < least || v > most {
-		s.argError(l, n, "expected integer between "+formatNumber(float64(least))+" and "+formatNumber(float64(most)))
+		l.ArgError(n, "expected integer between "+number.Format(float64(least))+" and "+number.Format(float64(most)))
 	}
 	*to = v
 }
 
-func jsonBool(setting func(*jsonOptions) *bool) function {
-	return func(s *State, l *vm.LState) int {
-		to := setting(&s.json)
-		switch v := l.Get(1).(type) {
-		case vm.LBool:
-			*to = bool(v)
-		case vm.LString:
-			*to = v == "on"
+func jsonBool(setting func(*jsonOptions) *bool) vm.Native {
+	return func(l *vm.Machine) int {
+		to := setting(&stateOf(l).json)
+		if text, ok := l.Arg(1).Text(); ok {
+			*to = text == "on"
+		} else if l.Arg(1).Kind() == vm.KindBool {
+			*to = l.Arg(1).Truth()
 		}
-		l.Push(vm.LBool(*to))
-		return 1
+		return l.Push(vm.Bool(*to))
 	}
 }
 
-func jsonSparseArray(s *State, l *vm.LState) int {
-	if v, ok := l.Get(1).(vm.LBool); ok {
-		s.json.convertSparse = bool(v)
+func jsonSparseArray(l *vm.Machine) int {
+	s := stateOf(l)
+	if l.Arg(1).Kind() == vm.KindBool {
+		s.json.convertSparse = l.Arg(1).Truth()
 	}
-	s.setJSONInt(l, 2, 0, math.MaxInt32, &s.json.ratio)
-	s.setJSONInt(l, 3, 0, math.MaxInt32, &s.json.safe)
-	l.Push(vm.LBool(s.json.convertSparse))
-	push(l, float64(s.json.ratio))
-	return 2 + push(l, float64(s.json.safe))
+	setJSONInt(l, 2, 0, math.MaxInt32, &s.json.ratio)
+	setJSONInt(l, 3, 0, math.MaxInt32, &s.json.safe)
+	l.Push(vm.Bool(s.json.convertSparse))
+	l.PushNumber(float64(s.json.ratio))
+	return 2 + l.PushNumber(float64(s.json.safe))
 }
 
-func jsonEncode(s *State, l *vm.LState) int {
-	if l.GetTop() != 1 {
-		s.argError(l, 1, "expected 1 argument")
+func jsonEncode(l *vm.Machine) int {
+	if l.Top() != 1 {
+		l.ArgError(1, "expected 1 argument")
 	}
-	w := jsonWriter{s: s, l: l}
-	w.value(l.Get(1))
-	s.meter.grow(l, w.out.Len())
-	return pushString(l, w.out.String())
+	w := jsonWriter{l: l, options: &stateOf(l).json, out: l.Buffer()}
+	w.value(l.Arg(1))
+	return l.Push(w.out.Finish())
 }
 
 type jsonWriter struct {
-	s     *State
-	l     *vm.LState
-	out   bytes.Buffer
-	depth int
+	options *jsonOptions
+	l       *vm.Machine
+	out     vm.Buffer
+	depth   int
 }
 
-func (w *jsonWriter) fail(v vm.LValue, why string) {
-	w.l.RaiseError("Cannot serialise %s: %s", v.Type(), why)
+func (w *jsonWriter) fail(v vm.Value, why string) {
+	w.l.Errorf("Cannot serialise %s: %s", v.Kind(), why)
 }
 
-func (w *jsonWriter) value(v vm.LValue) {
-	w.s.meter.spend(w.l, 1)
-	switch x := v.(type) {
-	case vm.LString:
-		w.string(string(x))
-	case vm.LNumber:
-		w.number(x)
-	case vm.LBool:
-		w.out.WriteString(x.String())
-	case *vm.LTable:
-		w.table(w.s.behind(x))
-	default:
-		if v != vm.LNil && v != w.s.null {
-			w.fail(v, "type not supported")
-		}
+func (w *jsonWriter) value(v vm.Value) {
+	w.l.Spend(1)
+	switch text, isText := v.Text(); {
+	case isText:
+		w.string(text)
+	case v.IsNumber():
+		w.number(v)
+	case v.Table() != nil:
+		w.table(v.Table())
+	case v.Kind() == vm.KindBool:
+		w.out.WriteString(strconv.FormatBool(v.Truth()))
+	case v == vm.Nil, v == vm.Null:
 		w.out.WriteString("null")
+	default:
+		w.fail(v, "type not supported")
 	}
 }
 
-func (w *jsonWriter) number(n vm.LNumber) {
-	f := float64(n)
-	if (math.IsInf(f, 0) || math.IsNaN(f)) && !w.s.json.encodeInvalid {
+func (w *jsonWriter) number(n vm.Value) {
+	f := n.Float()
+	if (math.IsInf(f, 0) || math.IsNaN(f)) && !w.options.encodeInvalid {
 		w.fail(n, "must not be NaN or Inf")
 	}
-	w.out.Write(appendNumber(w.out.AvailableBuffer(), f, w.s.json.precision))
+	w.out.WriteNumber(f, w.options.precision)
 }
 
 func (w *jsonWriter) string(text string) {
-	w.s.room(w.l, &w.out, len(text)+2)
-	w.out.WriteByte('"')
+	w.l.Spend(len(text))
+	w.out.Byte('"')
 	from := 0
 	for i := range len(text) {
 		if escape := jsonEscapes[text[i]]; escape != "" {
@@ -149,7 +146,7 @@ func (w *jsonWriter) string(text string) {
 		}
 	}
 	w.out.WriteString(text[from:])
-	w.out.WriteByte('"')
+	w.out.Byte('"')
 }
 
 // jsonEscapes has the escape sequence of each byte that needs one.
@@ -170,10 +167,10 @@ var jsonEscapes = func() [256]string {
 // mostNested is the most levels of tables, whatever a script allows: each takes a part of the process's stack.
 const mostNested = 3999
 
-func (w *jsonWriter) table(t *vm.LTable) {
+func (w *jsonWriter) table(t *vm.Table) {
 	w.depth++
-	if w.depth > min(w.s.json.encodeDepth, mostNested) {
-		w.l.RaiseError("Cannot serialise, excessive nesting (%d)", w.depth)
+	if w.depth > min(w.options.encodeDepth, mostNested) {
+		w.l.Errorf("Cannot serialise, excessive nesting (%d)", w.depth)
 	}
 	if n := w.arrayLen(t); n > 0 {
 		w.array(t, n)
@@ -183,59 +180,57 @@ func (w *jsonWriter) table(t *vm.LTable) {
 	w.depth--
 }
 
-func (w *jsonWriter) array(t *vm.LTable, n int) {
-	w.out.WriteByte('[')
+func (w *jsonWriter) array(t *vm.Table, n int) {
+	w.out.Byte('[')
 	for i := 1; i <= n; i++ {
 		if i > 1 {
-			w.out.WriteByte(',')
+			w.out.Byte(',')
 		}
-		w.value(t.RawGet(vm.LNumber(i)))
+		w.value(t.Element(i))
 	}
-	w.out.WriteByte(']')
+	w.out.Byte(']')
 }
 
 // arrayLen returns the length of an array, or 0 for an object.
-func (w *jsonWriter) arrayLen(t *vm.LTable) int {
+func (w *jsonWriter) arrayLen(t *vm.Table) int {
 	most, items := 0.0, 0
-	for k, _ := t.Next(vm.LNil); k != vm.LNil; k, _ = t.Next(k) {
-		w.s.meter.spend(w.l, 1)
-		n, ok := k.(vm.LNumber)
-		if !ok || n < 1 || float64(n) != math.Floor(float64(n)) {
+	for k := range w.l.Fields(t) {
+		if !isIndex(k) {
 			return 0
 		}
-		most = max(most, float64(n))
+		most = max(most, k.Float())
 		items++
 	}
-	o := &w.s.json
+	o := w.options
 	if o.ratio > 0 && most > float64(items*o.ratio) && most > float64(o.safe) {
 		if !o.convertSparse {
-			w.fail(t, "excessively sparse array")
+			w.fail(t.Value(), "excessively sparse array")
 		}
 		return 0
 	}
 	return int(most)
 }
 
-func (w *jsonWriter) object(t *vm.LTable) {
-	w.out.WriteByte('{')
+func (w *jsonWriter) object(t *vm.Table) {
+	w.out.Byte('{')
 	first := true
-	for k, v := t.Next(vm.LNil); k != vm.LNil; k, v = t.Next(k) {
+	for k, v := range w.l.Fields(t) {
 		if !first {
-			w.out.WriteByte(',')
+			w.out.Byte(',')
 		}
 		first = false
-		switch k := k.(type) {
-		case vm.LNumber:
-			w.out.WriteByte('"')
+		switch text, isText := k.Text(); {
+		case k.IsNumber():
+			w.out.Byte('"')
 			w.number(k)
-			w.out.WriteByte('"')
-		case vm.LString:
-			w.string(string(k))
+			w.out.Byte('"')
+		case isText:
+			w.string(text)
 		default:
 			w.fail(k, "table key must be a number or string")
 		}
-		w.out.WriteByte(':')
+		w.out.Byte(':')
 		w.value(v)
 	}
-	w.out.WriteByte('}')
+	w.out.Byte('}')
 }

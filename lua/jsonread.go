@@ -4,66 +4,90 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/number"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
-func jsonDecode(s *State, l *vm.LState) int {
-	if l.GetTop() != 1 {
-		s.argError(l, 1, "expected 1 argument")
+func jsonDecode(l *vm.Machine) int {
+	if l.Top() != 1 {
+		l.ArgError(1, "expected 1 argument")
 	}
-	r := jsonReader{s: s, l: l, text: s.str(l, 1)}
+	r := jsonReader{l: l, options: &stateOf(l).json, text: l.Str(1)}
 	if len(r.text) >= 2 && (r.text[0] == 0 || r.text[1] == 0) {
-		l.RaiseError("JSON parser does not support UTF-16 or UTF-32")
+		l.Errorf("JSON parser does not support UTF-16 or UTF-32")
 	}
+	l.Spend(len(r.text) >> 2)
+	l.Hold()
 	r.next()
 	v := r.value()
+	l.Release()
 	r.next()
 	if r.token != jsonEnd {
 		r.fail("the end")
 	}
-	l.Push(v)
-	return 1
+	return l.Push(v)
 }
 
-// jsonToken is the name of a kind of token, as errors show it.
-type jsonToken string
+// jsonToken is a kind of token.
+type jsonToken uint8
 
 const (
-	jsonObject     jsonToken = "T_OBJ_BEGIN"
-	jsonObjectEnd  jsonToken = "T_OBJ_END"
-	jsonArray      jsonToken = "T_ARR_BEGIN"
-	jsonArrayEnd   jsonToken = "T_ARR_END"
-	jsonString     jsonToken = "T_STRING"
-	jsonNumber     jsonToken = "T_NUMBER"
-	jsonTrueFalse  jsonToken = "T_BOOLEAN"
-	jsonNull       jsonToken = "T_NULL"
-	jsonColon      jsonToken = "T_COLON"
-	jsonComma      jsonToken = "T_COMMA"
-	jsonEnd        jsonToken = "T_END"
-	jsonBadToken   jsonToken = "invalid token"
-	jsonBadNumber  jsonToken = "invalid number"
-	jsonOpenString jsonToken = "unexpected end of string"
-	jsonBadUnicode jsonToken = "invalid unicode escape code"
-	jsonBadEscape  jsonToken = "invalid escape code"
+	jsonNone jsonToken = iota
+	jsonObject
+	jsonObjectEnd
+	jsonArray
+	jsonArrayEnd
+	jsonString
+	jsonNumber
+	jsonTrueFalse
+	jsonNull
+	jsonColon
+	jsonComma
+	jsonEnd
+	jsonBadToken
+	jsonBadNumber
+	jsonOpenString
+	jsonBadUnicode
+	jsonBadEscape
 )
+
+// jsonTokenNames has the names that errors show.
+var jsonTokenNames = [...]string{
+	jsonObject:     "T_OBJ_BEGIN",
+	jsonObjectEnd:  "T_OBJ_END",
+	jsonArray:      "T_ARR_BEGIN",
+	jsonArrayEnd:   "T_ARR_END",
+	jsonString:     "T_STRING",
+	jsonNumber:     "T_NUMBER",
+	jsonTrueFalse:  "T_BOOLEAN",
+	jsonNull:       "T_NULL",
+	jsonColon:      "T_COLON",
+	jsonComma:      "T_COMMA",
+	jsonEnd:        "T_END",
+	jsonBadToken:   "invalid token",
+	jsonBadNumber:  "invalid number",
+	jsonOpenString: "unexpected end of string",
+	jsonBadUnicode: "invalid unicode escape code",
+	jsonBadEscape:  "invalid escape code",
+}
 
 var jsonSigns = [256]jsonToken{'{': jsonObject, '}': jsonObjectEnd, '[': jsonArray, ']': jsonArrayEnd,
 	':': jsonColon, ',': jsonComma, 0: jsonEnd}
 
 // jsonReader reads a text token by token.
 type jsonReader struct {
-	s     *State
-	l     *vm.LState
-	text  string
-	at    int // the position after the token
-	token jsonToken
-	from  int       // the position of the token
-	v     vm.LValue // its value
-	depth int
+	options *jsonOptions
+	l       *vm.Machine
+	text    string
+	at      int // the position after the token
+	token   jsonToken
+	from    int      // the position of the token
+	v       vm.Value // its value
+	depth   int
 }
 
 func (r *jsonReader) fail(want string) {
-	r.l.RaiseError("Expected %s but found %s at character %d", want, string(r.token), r.from+1)
+	r.l.Errorf("Expected %s but found %s at character %d", want, jsonTokenNames[r.token], r.from+1)
 }
 
 // peek returns the next byte, or 0 at the end.
@@ -75,13 +99,13 @@ func (r *jsonReader) peek() byte {
 }
 
 func (r *jsonReader) next() {
-	r.s.meter.spend(r.l, 1)
+	r.l.Spend(1)
 	for c := r.peek(); c == ' ' || c == '\t' || c == '\n' || c == '\r'; c = r.peek() {
 		r.at++
 	}
 	r.from = r.at
 	c := r.peek()
-	if sign := jsonSigns[c]; sign != "" {
+	if sign := jsonSigns[c]; sign != jsonNone {
 		r.token = sign
 		r.at++
 		return
@@ -90,37 +114,56 @@ func (r *jsonReader) next() {
 		r.readString()
 		return
 	}
-	for _, word := range [...]struct {
-		text  string
-		token jsonToken
-		v     vm.LValue
-	}{{"true", jsonTrueFalse, vm.LTrue}, {"false", jsonTrueFalse, vm.LFalse}, {"null", jsonNull, r.s.null}} {
-		if strings.HasPrefix(r.text[r.at:], word.text) {
-			r.token, r.v = word.token, word.v
-			r.at += len(word.text)
-			return
-		}
+	switch rest := r.text[r.at:]; {
+	case strings.HasPrefix(rest, "true"):
+		r.token, r.v, r.at = jsonTrueFalse, vm.True, r.at+len("true")
+	case strings.HasPrefix(rest, "false"):
+		r.token, r.v, r.at = jsonTrueFalse, vm.False, r.at+len("false")
+	case strings.HasPrefix(rest, "null"):
+		r.token, r.v, r.at = jsonNull, vm.Null, r.at+len("null")
+	default:
+		r.readNumber(c)
 	}
-	r.readNumber(c)
 }
 
 func (r *jsonReader) readNumber(c byte) {
+	if r.readInteger() {
+		return
+	}
 	plain := c == '-' || isDigit(c)
-	if !plain && !(strings.IndexByte("+iInN", c) >= 0 && r.s.json.decodeInvalid) {
+	if !plain && !(strings.IndexByte("+iInN", c) >= 0 && r.options.decodeInvalid) {
 		r.token = jsonBadToken
 		return
 	}
 	n := numberLen(r.text[r.at:])
-	f, ok := parseNumber(r.text[r.at : r.at+n])
+	f, ok := number.Parse(r.text[r.at : r.at+n])
 	switch {
-	case ok && (r.s.json.decodeInvalid || strings.Trim(r.text[r.at:r.at+n], "-.0123456789eE+") == ""):
-		r.token, r.v = jsonNumber, vm.LNumber(f)
+	case ok && (r.options.decodeInvalid || strings.Trim(r.text[r.at:r.at+n], "-.0123456789eE+") == ""):
+		r.token, r.v = jsonNumber, vm.Number(f)
 		r.at += n
 	case plain:
 		r.token = jsonBadNumber
 	default:
 		r.token = jsonBadToken
 	}
+}
+
+// readInteger reads the most common numbers quickly: a few digits.
+func (r *jsonReader) readInteger() bool {
+	text, n := r.text[r.at:], 0
+	for i := range min(len(text), 16) {
+		switch c := text[i]; {
+		case isDigit(c):
+			n = n*10 + int(c-'0')
+		case i > 0 && (c == ',' || c == '}' || c == ']'):
+			r.token, r.v = jsonNumber, vm.Int(n)
+			r.at += i
+			return true
+		default:
+			return false
+		}
+	}
+	return false
 }
 
 // numberLen returns the length of the number at the start of a text, as C's strtod reads it.
@@ -168,12 +211,16 @@ func numberLen(text string) int {
 
 func (r *jsonReader) readString() {
 	r.at++
-	if i := strings.IndexAny(r.text[r.at:], "\"\\\x00"); i >= 0 && r.text[r.at+i] == '"' {
-		r.token, r.v = jsonString, vm.LString(r.text[r.at:r.at+i])
-		r.at += i + 1
+	text, end := r.text, r.at
+	for end < len(text) && text[end] != '"' && text[end] != '\\' && text[end] != 0 {
+		end++
+	}
+	if end < len(text) && text[end] == '"' {
+		r.token, r.v = jsonString, r.l.NewString(text[r.at:end])
+		r.at = end + 1
 		return
 	}
-	var out []byte
+	out := r.l.Buffer() // after a bad token the reader raises an error, which discards it
 	for r.peek() != '"' {
 		c := r.peek()
 		switch c {
@@ -181,42 +228,41 @@ func (r *jsonReader) readString() {
 			r.token, r.from = jsonOpenString, r.at
 			return
 		case '\\':
-			var bad jsonToken
-			out, bad = r.readEscape(out)
-			if bad != "" {
+			if bad := r.readEscape(out); bad != jsonNone {
 				r.token, r.from = bad, r.at
 				return
 			}
 		default:
-			out = append(out, c)
+			out.Byte(c)
 			r.at++
 		}
 	}
 	r.at++
-	r.s.meter.grow(r.l, len(out))
-	r.token, r.v = jsonString, vm.LString(out)
+	r.token, r.v = jsonString, out.Finish()
 }
 
 // readEscape appends the character of an escape sequence. It returns the error, if there is one.
-func (r *jsonReader) readEscape(out []byte) ([]byte, jsonToken) {
+func (r *jsonReader) readEscape(out vm.Buffer) jsonToken {
 	if r.at+1 >= len(r.text) {
-		return out, jsonBadEscape
+		return jsonBadEscape
 	}
 	c := r.text[r.at+1]
 	if c == 'u' {
 		char, n := r.readUnicode()
 		if n == 0 {
-			return out, jsonBadUnicode
+			return jsonBadUnicode
 		}
 		r.at += n
-		return utf8.AppendRune(out, char), ""
+		utf8.EncodeRune(out.Extend(utf8.RuneLen(char)), char)
+		return jsonNone
 	}
 	i := strings.IndexByte(`"\/bfnrt`, c)
 	if i < 0 {
-		return out, jsonBadEscape
+		return jsonBadEscape
 	}
 	r.at += 2
-	return append(out, "\"\\/\b\f\n\r\t"[i]), ""
+	out.Byte("\"\\/\b\f\n\r\t"[i])
+	return jsonNone
 }
 
 // readUnicode returns the character of \u and four digits, or of two of them for a surrogate pair, and the length
@@ -258,29 +304,31 @@ func hex4(text string, at int) (n rune) {
 }
 
 // value returns the value that begins with the current token.
-func (r *jsonReader) value() vm.LValue {
+func (r *jsonReader) value() vm.Value {
 	switch r.token {
 	case jsonString, jsonNumber, jsonTrueFalse, jsonNull:
 		return r.v
 	case jsonObject, jsonArray:
 		r.depth++
-		if r.depth > min(r.s.json.decodeDepth, mostNested) {
-			r.l.RaiseError("Found too many nested data structures (%d) at character %d", r.depth, r.from+1)
+		if r.depth > min(r.options.decodeDepth, mostNested) {
+			r.l.Errorf("Found too many nested data structures (%d) at character %d", r.depth, r.from+1)
 		}
-		t := r.s.l.NewTable()
+		var t *vm.Table
 		if r.token == jsonObject {
+			t = r.l.NewTable(0, 4)
 			r.object(t)
 		} else {
+			t = r.l.NewTable(2, 0)
 			r.array(t)
 		}
 		r.depth--
-		return t
+		return t.Value()
 	}
 	r.fail("value")
-	return nil
+	return vm.Nil
 }
 
-func (r *jsonReader) object(t *vm.LTable) {
+func (r *jsonReader) object(t *vm.Table) {
 	r.next()
 	for first := true; r.token != jsonObjectEnd || !first; first = false {
 		if r.token != jsonString {
@@ -292,7 +340,7 @@ func (r *jsonReader) object(t *vm.LTable) {
 			r.fail("colon")
 		}
 		r.next()
-		t.RawSet(key, r.value())
+		r.l.Set(t, key, r.value())
 		r.next()
 		if r.token == jsonObjectEnd {
 			return
@@ -304,10 +352,10 @@ func (r *jsonReader) object(t *vm.LTable) {
 	}
 }
 
-func (r *jsonReader) array(t *vm.LTable) {
+func (r *jsonReader) array(t *vm.Table) {
 	r.next()
 	for i := 1; r.token != jsonArrayEnd || i > 1; i++ {
-		t.RawSetInt(i, r.value())
+		r.l.SetElement(t, i, r.value())
 		r.next()
 		if r.token == jsonArrayEnd {
 			return

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
 // Function describes a function that a library has registered.
@@ -18,7 +18,8 @@ type Function struct {
 // registration collects the functions that a library registers.
 type registration struct {
 	functions []Function
-	callbacks map[string]*vm.LFunction
+	callbacks *vm.Table // by name; its elements are the descriptions, so that the meter sees them
+	used      int       // the memory of the library's values, with garbage
 }
 
 const (
@@ -46,131 +47,127 @@ func (s *State) register(library *Script, limit time.Duration, late error) (*reg
 	if r := s.libraries[library]; r != nil {
 		return r, nil
 	}
-	r := &registration{callbacks: map[string]*vm.LFunction{}}
-	s.registering, s.running = r, library
-	s.seen.RawSetString("__index", s.loading)
-	defer func() {
-		s.registering = nil
-		s.seen.RawSetString("__index", s.globals)
-	}()
-	s.meter.begin(limit, late)
-	s.l.Push(s.l.NewFunctionFromProto(library.proto))
-	err := s.catch(s.l, 0, 0, s.noteError, nil)
-	s.l.SetTop(0)
-	switch {
-	case s.meter.stop != nil:
-		return nil, s.meter.stop
-	case err != nil:
-		return nil, s.failure(errorValue(err))
+	l, r := s.l, new(registration)
+	s.registering, l.Globals = r, shared().loading
+	defer func() { s.registering, l.Globals = nil, s.globals }()
+	l.Begin(limits(limit, late), vm.Nil, 0)
+	err := s.outcome(l.Run(func() {
+		r.callbacks = l.NewTable(0, 0)
+		l.Push(r.callbacks.Value())
+		l.Apply(library.main)
+	}))
+	if err != nil {
+		return nil, err
 	}
-	if len(s.libraries) >= maxLibraries {
-		clear(s.libraries)
+	if s.libraries == nil || len(s.libraries) >= maxLibraries {
+		s.libraries = map[*Script]*registration{}
 	}
+	r.used = l.Used()
 	s.libraries[library] = r
 	return r, nil
 }
 
-// loadingLibrary returns the table redis that a library sees while it is being loaded. missing is the
-// metatable that refuses unknown names.
-func (s *State) loadingLibrary(missing *vm.LTable) *vm.LTable {
-	t := s.library(map[string]function{"log": redisLog, "register_function": redisRegister})
-	all := s.redisLibrary()
+// loadingLibrary returns the table redis that a library sees while it is being loaded. all is the usual one.
+func loadingLibrary(l *vm.Machine, all *vm.Table) *vm.Table {
+	t := library(l, functions{"log": redisLog, "register_function": redisRegister})
 	for _, name := range [...]string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING", "REDIS_VERSION", "REDIS_VERSION_NUM"} {
-		t.RawSetString(name, all.RawGetString(name))
+		l.SetField(t, name, all.Field(name))
 	}
-	t.Metatable = missing
 	return t
 }
 
 // redisRegister is redis.register_function. Its arguments are a name and a function, or a table.
-func redisRegister(s *State, l *vm.LState) int {
-	if s.registering == nil { // a function of the library has kept the table
-		return s.refuseCall(l, "redis.register_function can only be called on FUNCTION LOAD command")
+func redisRegister(l *vm.Machine) int {
+	r := stateOf(l).registering
+	if r == nil { // a function of the library has kept the table
+		return refuseCall(l, "redis.register_function can only be called on FUNCTION LOAD command")
 	}
 	var f Function
-	var callback vm.LValue
-	switch l.GetTop() {
+	var callback vm.Value
+	switch l.Top() {
 	case 1:
-		t, ok := l.Get(1).(*vm.LTable)
-		if !ok {
-			return s.refuseCall(l, "calling redis.register_function with a single argument is only applicable to Lua table "+
+		t := l.Arg(1).Table()
+		if t == nil {
+			return refuseCall(l, "calling redis.register_function with a single argument is only applicable to Lua table "+
 				"(representing named arguments).")
 		}
-		f, callback = s.namedArguments(l, t)
+		f, callback = namedArguments(l, t)
 	case 2:
-		name, ok := toString(l.Get(1))
+		name, ok := l.Arg(1).ToString()
 		if !ok {
-			return s.refuseCall(l, "first argument to redis.register_function must be a string")
+			return refuseCall(l, "first argument to redis.register_function must be a string")
 		}
-		f.Name, callback = name, l.Get(2)
-		if callback.Type() != vm.LTFunction {
-			return s.refuseCall(l, "second argument to redis.register_function must be a function")
+		f.Name, callback = name, l.Arg(2)
+		if callback.Kind() != vm.KindFunction {
+			return refuseCall(l, "second argument to redis.register_function must be a function")
 		}
 	default:
-		return s.refuseCall(l, "wrong number of arguments to redis.register_function")
+		return refuseCall(l, "wrong number of arguments to redis.register_function")
 	}
-	switch r := s.registering; {
+	switch {
 	case !ValidName(f.Name):
-		s.refuseCall(l, "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long")
-	case r.callbacks[f.Name] != nil:
-		s.refuseCall(l, "Function already exists in the library")
+		refuseCall(l, "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long")
+	case l.Get(r.callbacks, vm.String(f.Name)) != vm.Nil:
+		refuseCall(l, "Function already exists in the library")
 	default:
-		r.callbacks[f.Name] = callback.(*vm.LFunction)
+		l.Set(r.callbacks, vm.String(f.Name), callback)
+		l.SetElement(r.callbacks, len(r.functions)+1, vm.String(f.Description))
 		r.functions = append(r.functions, f)
 	}
 	return 0
 }
 
 // refuseCall raises an error with the code ERR.
-func (s *State) refuseCall(l *vm.LState, why string) int {
-	return s.answer(l, s.failed("ERR "+why), true)
+func refuseCall(l *vm.Machine, why string) int {
+	return answer(l, failed(l, "ERR "+why), true)
 }
 
 // namedArguments reads the table that describes a function.
-func (s *State) namedArguments(l *vm.LState, t *vm.LTable) (f Function, callback vm.LValue) {
-	t.ForEach(func(k, v vm.LValue) {
-		text, isText := toString(v)
-		switch name, _ := toString(k); name {
+func namedArguments(l *vm.Machine, t *vm.Table) (f Function, callback vm.Value) {
+	for k, v := range l.Fields(t) {
+		text, isText := v.ToString()
+		switch name, _ := k.ToString(); name {
 		case "function_name":
 			f.Name = text
 			if !isText {
-				s.refuseCall(l, "function_name argument given to redis.register_function must be a string")
+				refuseCall(l, "function_name argument given to redis.register_function must be a string")
 			}
 		case "description":
 			f.Description = text
 			if !isText {
-				s.refuseCall(l, "description argument given to redis.register_function must be a string")
+				refuseCall(l, "description argument given to redis.register_function must be a string")
 			}
 		case "callback":
 			callback = v
-			if v.Type() != vm.LTFunction {
-				s.refuseCall(l, "callback argument given to redis.register_function must be a function")
+			if v.Kind() != vm.KindFunction {
+				refuseCall(l, "callback argument given to redis.register_function must be a function")
 			}
 		case "flags":
-			f.Flags = s.flags(l, v)
+			f.Flags = flagsOf(l, v)
 		default:
-			s.refuseCall(l, "unknown argument given to redis.register_function")
+			refuseCall(l, "unknown argument given to redis.register_function")
 		}
-	})
-	if f.Name == "" {
-		s.refuseCall(l, "redis.register_function must get a function name argument")
 	}
-	if callback == nil {
-		s.refuseCall(l, "redis.register_function must get a callback argument")
+	if f.Name == "" {
+		refuseCall(l, "redis.register_function must get a function name argument")
+	}
+	if callback == vm.Nil {
+		refuseCall(l, "redis.register_function must get a callback argument")
 	}
 	return f, callback
 }
 
-func (s *State) flags(l *vm.LState, v vm.LValue) (all []string) {
-	t, ok := v.(*vm.LTable)
-	if !ok {
-		s.refuseCall(l, "flags argument to redis.register_function must be a table representing function flags")
+func flagsOf(l *vm.Machine, v vm.Value) (all []string) {
+	t := v.Table()
+	if t == nil {
+		refuseCall(l, "flags argument to redis.register_function must be a table representing function flags")
 	}
-	for i := 1; t.RawGetInt(i) != vm.LNil; i++ {
-		flag, _ := toString(t.RawGetInt(i))
+	for i := 1; t.Element(i) != vm.Nil; i++ {
+		flag, _ := t.Element(i).ToString()
 		if !KnownFlag(flag) {
-			s.refuseCall(l, "unknown flag given")
+			refuseCall(l, "unknown flag given")
 		}
+		l.Spend(len(flag))
 		all = append(all, flag)
 	}
 	return all

@@ -166,7 +166,7 @@ func TestErrors(t *testing.T) {
 		{"return x", "ERR user_script:1: Script attempted to access nonexistent global variable 'x'"},
 		{"return redis.call('end')", errHost.Error()},
 		{"pcall(redis.call, 'end') return 1", errHost.Error()},
-		{"return (", "user_script:1: syntax error near '<eof>'"},
+		{"return (", "user_script:1: unexpected symbol near '<eof>'"},
 	} {
 		if got, err := runText(s, c.script, time.Minute); err == nil || err.Error() != c.want {
 			t.Errorf("%s\n got %q, %v\nwant %s", c.script, got, err, c.want)

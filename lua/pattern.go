@@ -1,14 +1,12 @@
 package lua
 
-import vm "github.com/yuin/gopher-lua"
+import "github.com/rldb/rldb/lua/internal/vm"
 
 // matcher matches a string with one of Lua's patterns. It backtracks, so the meter counts its steps.
 type matcher struct {
-	s        *State
-	l        *vm.LState
+	l        *vm.Machine
 	src, pat string
 	depth    int
-	steps    int
 	level    int // number of captures
 	captures [32]capture
 }
@@ -22,13 +20,10 @@ const (
 	position   = -2 // only the position is captured
 )
 
-func (m *matcher) fail(why string) { m.l.RaiseError("%s", why) }
+func (m *matcher) fail(why string) { m.l.Errorf("%s", why) }
 
 func (m *matcher) step() {
-	m.steps++
-	if m.steps&255 == 0 {
-		m.s.meter.spend(m.l, 256)
-	}
+	m.l.Spend(1)
 }
 
 // find matches the pattern from position p on, at the first possible position of the string from
@@ -49,6 +44,7 @@ func (m *matcher) find(from, p int, anchored bool) (start, end int) {
 // match matches the pattern from position p on with the string from position at on. It returns the
 // end of the match, or -1.
 func (m *matcher) match(at, p int) int {
+	m.step()
 	m.depth++
 	if m.depth > maxPattern {
 		m.fail("pattern too complex")
@@ -235,6 +231,7 @@ func (m *matcher) again(at int, digit byte) int {
 	}
 	c := m.captures[i]
 	n := max(c.len, 0)
+	m.l.Spend(n >> 5)
 	if len(m.src)-at < n || m.src[at:at+n] != m.src[c.start:c.start+n] {
 		return -1
 	}
@@ -267,6 +264,7 @@ func (m *matcher) setEnd(p int) int {
 			p++
 		}
 		p++
+		m.step()
 	}
 	return p + 1
 }
@@ -287,6 +285,9 @@ func (m *matcher) single(c byte, p, end int) bool {
 // inSet reports whether a character is in the set at positions p to end of the pattern.
 func (m *matcher) inSet(c byte, p, end int) bool {
 	last, found := end-1, true
+	if end-p > 16 {
+		m.l.Spend(end - p)
+	}
 	p++
 	if m.pat[p] == '^' {
 		found = false

@@ -12,6 +12,9 @@ type Header struct {
 	Flags   []string
 }
 
+// maxHeader is the length of the longest first line that begins with #!.
+const maxHeader = 64 << 10
+
 // flags are the flags that a script or a function may have.
 const flags = " no-writes allow-oom allow-stale no-cluster allow-cross-slot-keys "
 

@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/rldb/rldb/lua/internal/syntax"
 )
 
 // TestHostileSource checks that a source which would need much memory is refused before it is parsed.
@@ -23,8 +25,8 @@ func TestHostileSource(t *testing.T) {
 			t.Errorf("%q repeated: %d MB, %v", x.part, size>>20, err)
 		}
 	}
-	if _, err := Compile("--"+strings.Repeat("x", maxSource), "user_script"); err == nil {
-		t.Error("a source above maxSource was compiled")
+	if _, err := Compile("--"+strings.Repeat("x", syntax.MaxSource), "user_script"); err == nil {
+		t.Error("a source above syntax.MaxSource was compiled")
 	}
 }
 
@@ -33,7 +35,7 @@ func TestLongSource(t *testing.T) {
 	for _, part := range []string{
 		"a = -a .. a ", "if -a then f(-a) elseif -a then end ", "while -a do end ", "repeat until -a ", "f'(((' --[[ ((( ]] ",
 	} {
-		if _, err := Compile("local a, f "+strings.Repeat(part, maxNesting+1), "user_script"); err != nil {
+		if _, err := Compile("local a, f "+strings.Repeat(part, 10_001), "user_script"); err != nil {
 			t.Errorf("%q repeated: %v", part, err)
 		}
 	}

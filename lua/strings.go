@@ -1,14 +1,13 @@
 package lua
 
 import (
-	"bytes"
 	"strings"
 
-	vm "github.com/yuin/gopher-lua"
+	"github.com/rldb/rldb/lua/internal/vm"
 )
 
-func stringFunctions() map[string]function {
-	return map[string]function{
+func stringFunctions() functions {
+	return functions{
 		"byte": stringByte, "char": stringChar, "dump": stringDump, "find": stringFind, "format": stringFormat,
 		"gfind": stringGmatch, "gmatch": stringGmatch, "gsub": stringGsub, "len": stringLen, "lower": stringLower, "match": stringMatch,
 		"rep": stringRep, "reverse": stringReverse, "sub": stringSub, "upper": stringUpper,
@@ -32,59 +31,60 @@ func slice(text string, i, j int) string {
 	return text[i-1 : j]
 }
 
-func stringByte(s *State, l *vm.LState) int {
-	text := s.str(l, 1)
-	i := fromEnd(s.intOr(l, 2, 1), len(text))
-	part := slice(text, i, s.intOr(l, 3, i))
-	if len(part) > maxUnpack-l.GetTop() {
-		l.RaiseError("string slice too long")
+func stringByte(l *vm.Machine) int {
+	text := l.Str(1)
+	i := fromEnd(l.IntOr(2, 1), len(text))
+	part := slice(text, i, l.IntOr(3, i))
+	if len(part) > maxUnpack-l.Top() {
+		l.Errorf("string slice too long")
 	}
 	for k := range len(part) {
-		l.Push(vm.LNumber(part[k]))
+		l.Push(vm.Int(int(part[k])))
 	}
 	return len(part)
 }
 
-func stringChar(s *State, l *vm.LState) int {
-	text := make([]byte, l.GetTop())
+func stringChar(l *vm.Machine) int {
+	text := make([]byte, l.Top())
 	for i := range text {
-		c := s.int(l, i+1)
+		c := l.Int(i + 1)
 		if c < 0 || c > 255 {
-			s.argError(l, i+1, "invalid value")
+			l.ArgError(i+1, "invalid value")
 		}
 		text[i] = byte(c)
 	}
-	return pushString(l, string(text))
+	return l.PushString(string(text))
 }
 
 // binaryCode is what every dumped function begins with. Scripts must not load such code, so nothing
 // else follows.
 const binaryCode = "\x1bLuaQ"
 
-func stringDump(_ *State, l *vm.LState) int {
-	if f, ok := l.Get(1).(*vm.LFunction); !ok || f.IsG {
-		l.RaiseError("unable to dump given function")
+func stringDump(l *vm.Machine) int {
+	if l.Function(1).Function().IsNative() {
+		l.Errorf("unable to dump given function")
 	}
-	return pushString(l, binaryCode)
+	return l.PushString(binaryCode)
 }
 
-func stringLen(s *State, l *vm.LState) int { return push(l, float64(len(s.str(l, 1)))) }
+func stringLen(l *vm.Machine) int { return l.PushNumber(float64(len(l.Str(1)))) }
 
-func stringSub(s *State, l *vm.LState) int {
-	text := s.str(l, 1)
-	return pushString(l, slice(text, s.int(l, 2), s.intOr(l, 3, -1)))
+func stringSub(l *vm.Machine) int {
+	text := l.Str(1)
+	return l.PushString(slice(text, l.Int(2), l.IntOr(3, -1)))
 }
 
 // mapBytes returns the handler of a function that replaces each byte of a string.
-func mapBytes(replace func(c byte) byte) function {
-	return func(s *State, l *vm.LState) int {
-		text := s.str(l, 1)
-		s.meter.grow(l, len(text))
-		out := make([]byte, len(text))
+func mapBytes(replace func(c byte) byte) vm.Native {
+	return func(l *vm.Machine) int {
+		text := l.Str(1)
+		l.Spend(len(text))
+		b := l.Buffer()
+		out := b.Extend(len(text))
 		for i := range out {
 			out[i] = replace(text[i])
 		}
-		return pushString(l, string(out))
+		return l.Push(b.Finish())
 	}
 }
 
@@ -102,44 +102,44 @@ var stringUpper = mapBytes(func(c byte) byte {
 	return c
 })
 
-func stringReverse(s *State, l *vm.LState) int {
-	text := s.str(l, 1)
-	s.meter.grow(l, len(text))
-	out := make([]byte, len(text))
+func stringReverse(l *vm.Machine) int {
+	text := l.Str(1)
+	l.Spend(len(text))
+	b := l.Buffer()
+	out := b.Extend(len(text))
 	for i := range out {
 		out[i] = text[len(text)-1-i]
 	}
-	return pushString(l, string(out))
+	return l.Push(b.Finish())
 }
 
-func stringRep(s *State, l *vm.LState) int {
-	text, n := s.str(l, 1), s.int(l, 2)
+func stringRep(l *vm.Machine) int {
+	text, n := l.Str(1), l.Int(2)
 	if n <= 0 || text == "" {
-		return pushString(l, "")
+		return l.PushString("")
 	}
 	if n > MaxMemory/len(text) {
 		n = MaxMemory/len(text) + 1
 	}
-	s.meter.grow(l, n*len(text))
-	return pushString(l, strings.Repeat(text, n))
+	l.Allocate(n * len(text))
+	return l.Push(vm.String(strings.Repeat(text, n)))
 }
 
-func stringFind(s *State, l *vm.LState) int  { return search(s, l, true) }
-func stringMatch(s *State, l *vm.LState) int { return search(s, l, false) }
+func stringFind(l *vm.Machine) int  { return search(l, true) }
+func stringMatch(l *vm.Machine) int { return search(l, false) }
 
 // search is string.find, which also returns where the match is, or string.match.
-func search(s *State, l *vm.LState, where bool) int {
-	m := matcher{s: s, l: l, src: s.str(l, 1), pat: s.str(l, 2)}
-	from := min(max(fromEnd(s.intOr(l, 3, 1), len(m.src))-1, 0), len(m.src))
-	if where && (vm.LVAsBool(l.Get(4)) || !strings.ContainsAny(m.pat, "^$*+?.([%-")) {
-		s.meter.spend(l, (len(m.src)-from)>>6)
-		i := strings.Index(m.src[from:], m.pat)
+func search(l *vm.Machine, where bool) int {
+	m := matcher{l: l, src: l.Str(1), pat: l.Str(2)}
+	from := min(max(fromEnd(l.IntOr(3, 1), len(m.src))-1, 0), len(m.src))
+	l.Spend(len(m.pat))
+	if where && (l.Arg(4).Truth() || !strings.ContainsAny(m.pat, "^$*+?.([%-")) {
+		i := index(l, m.src[from:], m.pat)
 		if i < 0 {
-			l.Push(vm.LNil)
-			return 1
+			return l.Push(vm.Nil)
 		}
-		push(l, float64(from+i+1))
-		return 1 + push(l, float64(from+i+len(m.pat)))
+		l.PushNumber(float64(from + i + 1))
+		return 1 + l.PushNumber(float64(from+i+len(m.pat)))
 	}
 	anchored := strings.HasPrefix(m.pat, "^")
 	p := 0
@@ -148,15 +148,29 @@ func search(s *State, l *vm.LState, where bool) int {
 	}
 	start, end := m.find(from, p, anchored)
 	if start < 0 {
-		l.Push(vm.LNil)
-		return 1
+		return l.Push(vm.Nil)
 	}
 	if !where {
 		return m.pushCaptures(start, end, true)
 	}
-	push(l, float64(start+1))
-	push(l, float64(end))
+	l.PushNumber(float64(start + 1))
+	l.PushNumber(float64(end))
 	return 2 + m.pushCaptures(start, end, false)
+}
+
+// index is strings.Index. It searches piece by piece, so that the meter can end it.
+func index(l *vm.Machine, text, part string) int {
+	piece := max(1<<22/(len(part)+1), 1) // positions, at each of which all of part may be compared
+	for at := 0; at+len(part) <= len(text); at += piece {
+		end := min(at+piece+len(part), len(text))
+		i := strings.Index(text[at:end], part)
+		if i >= 0 {
+			l.Spend((i + len(part)) >> 4)
+			return at + i
+		}
+		l.Spend((end - at) >> 4)
+	}
+	return -1
 }
 
 // pushCaptures pushes all captures of a match. If there are none, whole says whether to push all of
@@ -173,73 +187,72 @@ func (m *matcher) pushCaptures(start, end int, whole bool) int {
 }
 
 // captured returns capture i of a match. Without captures, the first one is all of the match.
-func (m *matcher) captured(i, start, end int) vm.LValue {
+func (m *matcher) captured(i, start, end int) vm.Value {
 	if i >= m.level {
 		if i != 0 {
 			m.fail("invalid capture index")
 		}
-		return vm.LString(m.src[start:end])
+		return m.l.NewString(m.src[start:end])
 	}
 	switch c := m.captures[i]; c.len {
 	case position:
-		return vm.LNumber(c.start + 1)
+		return vm.Int(c.start + 1)
 	case unfinished:
 		m.fail("unfinished capture")
-		return nil
+		return vm.Nil
 	default:
-		return vm.LString(m.src[c.start : c.start+c.len])
+		return m.l.NewString(m.src[c.start : c.start+c.len])
 	}
 }
 
-func stringGmatch(s *State, l *vm.LState) int {
-	m := &matcher{s: s, src: s.str(l, 1), pat: s.str(l, 2)}
-	at := 0
-	l.Push(s.l.NewFunction(func(l *vm.LState) int {
-		m.l = l
-		if at > len(m.src) {
-			return 0
-		}
-		start, end := m.find(at, 0, false)
-		if start < 0 {
-			at = len(m.src) + 1
-			return 0
-		}
-		at = end
-		if start == end {
-			at++
-		}
-		return m.pushCaptures(start, end, true)
-	}))
-	return 1
+func stringGmatch(l *vm.Machine) int {
+	return l.Push(l.Bind(nextMatch, stringArg(l, 1), stringArg(l, 2), vm.Int(0)))
 }
 
-func stringGsub(s *State, l *vm.LState) int {
-	m := matcher{s: s, l: l, src: s.str(l, 1), pat: s.str(l, 2)}
-	by := l.Get(3)
-	switch by.Type() {
-	case vm.LTNumber, vm.LTString, vm.LTFunction, vm.LTTable:
-	default:
-		s.argError(l, 3, "string/function/table expected")
+// stringArg returns argument n as a string, without a copy.
+func stringArg(l *vm.Machine, n int) vm.Value { return vm.String(l.Str(n)) }
+
+// nextMatch is the iterator of string.gmatch. It keeps the string, the pattern and the position.
+func nextMatch(l *vm.Machine) int {
+	m, at := matcher{l: l}, l.Bound(2)
+	m.src, _ = l.Bound(0).Text()
+	m.pat, _ = l.Bound(1).Text()
+	start, end := m.find(int(at.Float()), 0, false)
+	if start < 0 {
+		*at = vm.Int(len(m.src) + 1)
+		return 0
 	}
-	most := s.intOr(l, 4, len(m.src)+1)
+	*at = vm.Int(max(end, start+1))
+	return m.pushCaptures(start, end, true)
+}
+
+func stringGsub(l *vm.Machine) int {
+	m := matcher{l: l, src: l.Str(1), pat: l.Str(2)}
+	by := l.Arg(3)
+	switch by.Kind() {
+	case vm.KindNumber, vm.KindString, vm.KindFunction, vm.KindTable:
+	default:
+		l.ArgError(3, "string/function/table expected")
+	}
+	most := l.IntOr(4, len(m.src)+1)
 	p, anchored := 0, strings.HasPrefix(m.pat, "^")
 	if anchored {
 		p = 1
 	}
-	var out bytes.Buffer
+	out := l.Buffer()
 	n, at := 0, 0
 	for n < most {
 		m.level, m.depth = 0, 0
 		end := m.match(at, p)
 		if end >= 0 {
 			n++
-			m.replace(&out, by, at, end)
+			m.replace(out, by, at, end)
 		}
 		switch {
 		case end > at:
 			at = end
 		case at < len(m.src):
-			out.WriteByte(m.src[at])
+			out.Byte(m.src[at])
 			at++
 		default:
 			at++
@@ -251,65 +264,57 @@ func stringGsub(s *State, l *vm.LState) int {
 	if at < len(m.src) {
 		out.WriteString(m.src[at:])
 	}
-	s.meter.grow(l, out.Len())
-	pushString(l, out.String())
-	return 1 + push(l, float64(n))
+	l.Push(out.Finish())
+	return 1 + l.PushNumber(float64(n))
 }
 
 // replace writes what replaces a match.
-func (m *matcher) replace(out *bytes.Buffer, by vm.LValue, start, end int) {
-	var v vm.LValue
-	switch by := by.(type) {
-	case *vm.LTable:
-		v = m.l.GetTable(by, m.captured(0, start, end))
-	case *vm.LFunction:
+func (m *matcher) replace(out vm.Buffer, by vm.Value, start, end int) {
+	var v vm.Value
+	switch by.Kind() {
+	case vm.KindTable:
+		v = m.l.Index(by, m.captured(0, start, end))
+	case vm.KindFunction:
 		m.l.Push(by)
 		m.l.Call(m.pushCaptures(start, end, true), 1)
-		v = m.l.Get(-1)
-		m.l.Pop(1)
+		v = m.l.Pop()
 	default:
-		text, _ := toString(by)
+		text, _ := by.ToString()
 		m.expand(out, text, start, end)
 		return
 	}
-	if vm.LVIsFalse(v) {
+	if !v.Truth() {
 		out.WriteString(m.src[start:end])
 		return
 	}
-	text, ok := toString(v)
+	text, ok := v.ToString()
 	if !ok {
-		m.l.RaiseError("invalid replacement value (a %s)", v.Type())
-	}
-	m.write(out, text)
-}
-
-func (m *matcher) write(out *bytes.Buffer, text string) {
-	if out.Len()+len(text) > out.Cap() {
-		m.s.meter.grow(m.l, out.Len()+len(text))
+		m.l.Errorf("invalid replacement value (a %s)", v.Kind())
 	}
 	out.WriteString(text)
 }
 
 // expand writes a replacement, in which %0 to %9 stand for parts of the match.
-func (m *matcher) expand(out *bytes.Buffer, text string, start, end int) {
+func (m *matcher) expand(out vm.Buffer, text string, start, end int) {
 	for {
+		m.step()
 		before, after, found := strings.Cut(text, "%")
-		m.write(out, before)
+		out.WriteString(before)
 		if !found {
 			return
 		}
 		if after == "" {
-			m.write(out, "\x00")
+			out.WriteString("\x00")
 			return
 		}
 		switch c := after[0]; {
 		case c == '0':
-			m.write(out, m.src[start:end])
+			out.WriteString(m.src[start:end])
 		case isDigit(c):
-			part, _ := toString(m.captured(int(c-'1'), start, end))
-			m.write(out, part)
+			part, _ := m.captured(int(c-'1'), start, end).ToString()
+			out.WriteString(part)
 		default:
-			m.write(out, after[:1])
+			out.WriteString(after[:1])
 		}
 		text = after[1:]
 	}

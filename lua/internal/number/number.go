@@ -1,4 +1,5 @@
-package lua
+// Package number converts and calculates numbers as Lua 5.1 does with C's library on x86.
+package number
 
 import (
 	"math"
@@ -6,25 +7,25 @@ import (
 	"strings"
 )
 
-// formatNumber converts a number as Lua 5.1 does, with the format %.14g.
-func formatNumber(f float64) string {
+// Format converts a number as Lua 5.1 does, with the format %.14g.
+func Format(f float64) string {
 	var buf [32]byte
-	return string(appendNumber(buf[:0], f, 14))
+	return string(Append(buf[:0], f, 14))
 }
 
-// appendNumber appends a number in the format of C's %.*g with at most 17 digits.
-func appendNumber(to []byte, f float64, digits int) []byte {
+// Append appends a number in the format of C's %.*g with at most 17 digits.
+func Append(to []byte, f float64, digits int) []byte {
 	if n := int64(f); float64(n) == f && (n != 0 || !math.Signbit(f)) && n > -1e14 && n < 1e14 && digits >= 14 {
 		return strconv.AppendInt(to, n, 10)
 	}
 	if math.IsInf(f, 0) || math.IsNaN(f) {
-		return append(to, unusualNumber(f)...)
+		return append(to, Unusual(f)...)
 	}
 	return strconv.AppendFloat(to, f, 'g', digits, 64)
 }
 
-// unusualNumber returns an infinity or NaN as C writes it.
-func unusualNumber(f float64) string {
+// Unusual returns an infinity or NaN as C writes it.
+func Unusual(f float64) string {
 	word := "inf"
 	if math.IsNaN(f) {
 		word = "nan"
@@ -38,9 +39,11 @@ func unusualNumber(f float64) string {
 // spaces are the bytes that C's isspace accepts.
 const spaces = " \t\n\v\f\r"
 
-// parseNumber converts a string as Lua does in arithmetic and in tonumber.
-func parseNumber(s string) (f float64, ok bool) {
-	s = strings.Trim(s, spaces)
+// Parse converts a string as Lua does in arithmetic and in tonumber.
+func Parse(s string) (f float64, ok bool) {
+	if s != "" && (s[0] <= ' ' || s[len(s)-1] <= ' ') {
+		s = strings.Trim(s, spaces)
+	}
 	digits, negative := strings.CutPrefix(s, "-")
 	if !negative {
 		digits = strings.TrimPrefix(s, "+")
@@ -55,8 +58,12 @@ func parseNumber(s string) (f float64, ok bool) {
 		return f, len(digits) > 0
 	}
 	switch lower := strings.ToLower(digits); {
+	case lower == "nan" && negative:
+		return math.Copysign(math.NaN(), -1), true
 	case lower == "nan":
 		return math.NaN(), true
+	case lower[0] == '-', lower[0] == '+':
+		return 0, false
 	case lower == "inf", lower == "infinity":
 	case strings.HasPrefix(lower, "0x"):
 		if strings.Trim(lower[2:], "0123456789abcdef.p+-") != "" {
@@ -88,8 +95,8 @@ func isDecimal(s string) bool {
 	return true
 }
 
-// parseInBase converts a string of digits in a base other than 10, as C's strtoul does.
-func parseInBase(s string, base int) (f float64, ok bool) {
+// ParseInBase converts a string of digits in a base other than 10, as C's strtoul does.
+func ParseInBase(s string, base int) (f float64, ok bool) {
 	s = strings.Trim(s, spaces)
 	digits, negative := strings.CutPrefix(s, "-")
 	if !negative {
@@ -108,11 +115,25 @@ func parseInBase(s string, base int) (f float64, ok bool) {
 	return float64(n), true
 }
 
-// toInt converts a number to an integer as C does on x86: without the fraction, and to the least
+// ToInt converts a number to an integer as C does on x86: without the fraction, and to the least
 // integer if it is out of range.
-func toInt(f float64) int {
+func ToInt(f float64) int {
 	if f >= -1<<63 && f < 1<<63 {
 		return int(f)
 	}
 	return math.MinInt64
+}
+
+// Remainder is a%b as Lua defines it. It is not exact if a/b is above 2^53.
+func Remainder(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) }
+
+// Power is a^b.
+func Power(a, b float64) float64 { return Invalid(math.Pow(a, b), a, b) }
+
+// Invalid returns the result of a function of a and b. If the function has made a NaN, that is negative.
+func Invalid(result, a, b float64) float64 {
+	if math.IsNaN(result) && !math.IsNaN(a) && !math.IsNaN(b) {
+		return math.Copysign(result, -1)
+	}
+	return result
 }
