@@ -12,7 +12,7 @@ import (
 // first program.
 func TestLuaGenerated(t *testing.T) {
 	t.Parallel()
-	programs := 300
+	programs := 500
 	if soak() {
 		programs = 100_000
 	}
@@ -23,7 +23,7 @@ func TestLuaGenerated(t *testing.T) {
 		}
 	})
 	t.Logf("%d of %d programs ran to their end", completed, programs)
-	if completed < programs*3/4 && !t.Failed() {
+	if completed < programs*9/10 && !t.Failed() {
 		t.Error("too many programs end with an error")
 	}
 }

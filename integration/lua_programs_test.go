@@ -197,9 +197,9 @@ func (w *luaWriter) value(depth int) string {
 	if w.IntN(5) == 0 {
 		return w.pick(w.constructor(depth), w.multiple(depth), "("+w.multiple(depth)+")")
 	}
-	return w.expand(depth, "$n", "$s", "$c", "$a and $a", "$a or $a", "($a or $a) and $a", "$c and $a or $a", "$t[$k]",
-		"$t.y", "$F", "rawget($t, $k)", "(object{} $o ($n))", "(($n) $o object{$a})", "(-object{})", "object{}[$k]",
-		"($s .. object{} .. $s .. 1)", "(object{1} $r object{2})", "$l[#$l]")
+	return w.expand(depth, "$n", "$s", "$c", "$a and $a", "$a or $a", "($a or $a) and $a", "$c and $a or $a", "$t[ $k ]",
+		"$t.y", "$F", "rawget($t, $k)", "(object{} $o ($n))", "(($n) $o object{$a})", "(-object{})", "object{}[ $k ]",
+		"(object{} .. $s .. 1)", "(object{1} $r object{2})", "$l[#$l]")
 }
 
 // multiple returns an expression with any number of values.
@@ -224,7 +224,7 @@ func (w *luaWriter) constructor(depth int) string {
 		fields = slices.Repeat([]string{"1"}, 47+w.IntN(5))
 	}
 	for range w.IntN(5) {
-		fields = append(fields, w.expand(depth, "$a", "$a", "x = $a", "y = out($m)", "[$k] = $a", "id($m)"))
+		fields = append(fields, w.expand(depth, "$a", "$a", "x = $a", "y = out($m)", "[ $k ] = $a", "id($m)"))
 	}
 	if len(fields) == 0 {
 		return "{}"
@@ -315,7 +315,7 @@ func (w *luaWriter) statement(depth int) string {
 		return w.failing()
 	case n < 12 || depth <= 0:
 		return w.expand(3, "out($m)", "out($m)", "out($f($m))", w.report(), "do local l = $l l[#l + 1] = $n end",
-			"table.insert($l, 1, $n)", "out((table.remove($l)))", "do local o = object{} o[$k] = $a end",
+			"table.insert($l, 1, $n)", "out((table.remove($l)))", "do local o = object{} o[ $k ] = $a end",
 			"pcall(table.sort, $l, function(l, r) return out(l, r) % 3 < r % 3 end)")
 	case n < 14:
 		return w.expand(3, "if $c then\n") + w.block(depth) + w.expand(3, "elseif $c then\n") + w.block(depth) + "else\n" +
@@ -325,7 +325,7 @@ func (w *luaWriter) statement(depth int) string {
 	case n < 16:
 		return "local function " + w.add(luaFunc) + w.function(depth)
 	case n < 17 || w.allLoops >= 2:
-		return w.expand(4, "out(pcall($F, $m))", "out(xpcall(function() error(($a)) end, $F))",
+		return w.expand(4, "out(pcall($F, $m))", "out(xpcall(function(...) error(($a)) end, $F))",
 			"do local co = coroutine.wrap(function(...) out(coroutine.yield($f(...))) return coroutine.yield() end) "+
 				"out(co($m)) out(co($m)) out(co($m)) out(pcall(co)) end",
 			"do local co = coroutine.create($F) out(coroutine.resume(co, $m)) out(coroutine.status(co)) end")
@@ -340,7 +340,7 @@ func (w *luaWriter) assignment() string {
 		of := luaType(w.IntN(int(luaCounter)))
 		target := w.variable(of, "")
 		if target == "" || w.IntN(4) == 0 {
-			of, target = luaAny, w.expand(2, "$t.x", "$t[$k]", "$t["+w.variable(luaStr, "1")+"]", "id($t).y")
+			of, target = luaAny, w.expand(2, "$t.x", "$t[ $k ]", "$t["+w.variable(luaStr, "1")+"]", "id($t).y")
 		}
 		targets, values = append(targets, target), append(values, w.typed(of))
 	}
@@ -360,7 +360,8 @@ func (w *luaWriter) failing() string {
 	form := w.pick("return X.f.g", "return X $o Y", "return Y .. 'x' .. X", "return X $r Y", "return X $r 1", "return -Y", "return #X.z",
 		"X()", "Y:none()", "local l = X l.f.g = 1", "local l, r = Y, X return l $o r", "return $t.x.y.z", "$t[X] = nil", "return none",
 		"none = 1", "for i = 1, X do break end", "for k in Y do break end", "error(X)", "error('e', 2)", "error({X})",
-		"return ('x'):sub(Y)", "return math.floor(X)", "return ipairs(X)", "assert(X, 'no')", "return setmetatable({}, Y)")
+		"return ('x'):sub(Y)", "return math.floor(X)", "return ipairs(X)", "assert(X, 'no')", "return setmetatable({}, Y)",
+		"return $s .. Y .. object{} .. $s")
 	vararg := w.vararg
 	w.vararg = false
 	form = w.expand(1, strings.NewReplacer("X", x, "Y", y).Replace(form))
@@ -377,9 +378,9 @@ func (w *luaWriter) loop(depth int) string {
 	case 0:
 		limits := w.expand(2, "1, 3", "3, 1, -1", "$i, 3, 2", "0.1, 0.35, 0.1", "'1', out(2)", "2, 1")
 		head = "for " + w.add(luaCounter) + " = " + limits + " do"
-	case 1:
+	case 1: // with more than three values, Redis's compiler gives the loop's first local variable a wrong register
 		values := w.expand(2, "ipairs{$m}", "ipairs({$a, $a})", "next, {$n, $s, $n}", "pairs({$n, $n, x = $a})",
-			"('a=1 b=2'):gmatch('(%w)=(%w)')", "function(s, i) if i < s then return i + 1, s end end, 2, 0, 'more'")
+			"('a=1 b=2'):gmatch('(%w)=(%w)')", "function(s, i) if i < s then return i + 1, s end end, 2, 0")
 		head = "for " + w.add(luaAny) + ", " + w.add(luaAny) + " in " + values + " do"
 	case 2:
 		head = w.expand(3, "while round < 3 do", "while round < 3 and $c do", "while not (round >= 2 or $c) do")

@@ -192,7 +192,7 @@ func baseUnpack(l *vm.Machine) int {
 }
 
 // basePCall calls a function. After an error, it returns false and the error. As in Redis, the error of a
-// command is a string.
+// command is a string, and any other table is followed by its field err.
 func basePCall(l *vm.Machine) int {
 	if l.Top() == 0 {
 		return l.Push(vm.False)
@@ -201,12 +201,16 @@ func basePCall(l *vm.Machine) int {
 	if ok {
 		return succeeded(l)
 	}
-	if t := raised.Table(); t != nil {
-		if text := t.Field("err"); text.IsString() || text.IsNumber() {
-			raised = text
+	l.Push(vm.False)
+	l.Push(raised)
+	if raised.Table() != nil {
+		text := l.Index(raised, vm.String("err"))
+		if text.IsString() || text.IsNumber() {
+			l.Pop()
 		}
+		l.Push(text)
 	}
-	return l.Push(vm.False) + l.Push(raised)
+	return l.Top()
 }
 
 // succeeded puts true before all values on the stack, and returns their number.

@@ -201,19 +201,11 @@ func TestLimits(t *testing.T) {
 		"metatables":        "local t = {} setmetatable(t, {__index = function(t, k) return t[k + 1] end}) return t[1]",
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := runText(NewState(), script, time.Second)
+			got, err := runText(NewState(), script, 100*time.Millisecond)
 			if err == nil {
 				t.Errorf("no error, but %.100q", got)
 			}
 		})
-	}
-}
-
-// TestMemory checks that memory is measured in time, although few instructions can use much of it.
-func TestMemory(t *testing.T) {
-	_, err := runText(NewState(), "local t = {} for i = 1, 1500 do t[i] = {[65000] = 1} end", time.Hour)
-	if err != ErrMemory {
-		t.Errorf("a script that uses 1.5 GB ends with %v", err)
 	}
 }
 
@@ -264,33 +256,6 @@ func FuzzDecoders(f *testing.F) {
 			t.Errorf("%q, %q: %v", a, b, err)
 		}
 	})
-}
-
-func BenchmarkRun(b *testing.B) {
-	s := NewState()
-	for name, text := range map[string]string{
-		"trivial": "return 1",
-		"lock":    "if redis.call('ok', KEYS[1]) == ARGV[1] then return 1 else return 0 end",
-		"loop":    "local n = 0 for i = 1, 1000 do n = n + i end return n",
-	} {
-		b.Run(name, func(b *testing.B) {
-			script, err := Compile(text, "user_script")
-			if err != nil {
-				b.Fatal(err)
-			}
-			r := Run{Script: script, Keys: [][]byte{[]byte("key")}, Args: [][]byte{[]byte("7")}, Host: new(testHost),
-				Limit: time.Minute, Late: errLate}
-			out := resp.NewWriter(2, nil)
-			r.Out = out
-			b.ReportAllocs()
-			for b.Loop() {
-				out.Truncate(0)
-				if err := s.Run(&r); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
 }
 
 // TestLongStrings: a script ends in time although each of its instructions compares long strings.

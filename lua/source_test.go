@@ -8,7 +8,7 @@ import (
 	"github.com/rldb/rldb/lua/internal/syntax"
 )
 
-// TestHostileSource checks that a source which would need much memory is refused before it is parsed.
+// TestHostileSource checks that a source which would need much memory is refused early.
 func TestHostileSource(t *testing.T) {
 	const deep, long = "too many syntax levels", "too many tokens"
 	for _, x := range []struct{ part, want string }{
@@ -41,7 +41,7 @@ func TestLongSource(t *testing.T) {
 	}
 }
 
-// TestManyFunctions checks that functions, for each of which the compiler reserves 20 KB, are bounded and kept small.
+// TestManyFunctions checks that functions are bounded and kept small.
 func TestManyFunctions(t *testing.T) {
 	const part = "a = function() end "
 	if _, err := Compile(strings.Repeat(part, 10_001), "user_script"); err == nil || !strings.Contains(err.Error(), "too many functions") {

@@ -1,0 +1,176 @@
+package lua
+
+import (
+	"errors"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/rldb/rldb/lua/internal/vm"
+	"github.com/rldb/rldb/resp"
+)
+
+// runWithin runs a script with less memory than usual, and returns its first result.
+func runWithin(s *State, script *Script, memory int, limit time.Duration) (result vm.Value, err error) {
+	bounds := limits(limit, errLate)
+	bounds.Memory = memory
+	s.host, s.proto, s.json = new(testHost), 2, defaultJSON
+	s.l.Begin(bounds, vm.Nil, 0)
+	err = s.outcome(s.l.Run(func() { result = s.l.Apply(script.main) }))
+	return result, err
+}
+
+func mustCompile(t testing.TB, text string) *Script {
+	t.Helper()
+	script, err := Compile(text, "user_script")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return script
+}
+
+// allocations are expressions that allocate in different ways. They may use the number i and the string big.
+var allocations = map[string]string{
+	"table":     "{i, i, i, x = i}",
+	"string":    "big .. i",
+	"substring": "(big .. i):sub(1, 48)",
+	"closure":   "(function() local a, b = i, i return function() return a, b end end)()",
+	"iterator":  "(big .. i):gmatch('x')",
+	"coroutine": "coroutine.create(function() end)",
+	"suspended": "coroutine.wrap(function(s) coroutine.yield(function() return i end, s) end)(big .. i)",
+	"stack":     "coroutine.wrap(function(s, n) coroutine.yield(function() return n end) end)(big .. i)",
+	"metatable": "setmetatable({}, {big .. i})",
+	"key":       "{[big .. i] = true}",
+	"code":      "loadstring('return \"' .. big .. '\"')",
+	"JSON":      "cjson.decode('[{\"a\":\"' .. big .. '\"}]')",
+	"reply":     "redis.call('echo', big)",
+}
+
+// TestMemory checks that what a script keeps counts, and that its garbage does not. One State runs all scripts.
+func TestMemory(t *testing.T) {
+	s := NewState()
+	for name, value := range allocations {
+		loop := "local t, big = {}, ('x'):rep(300) for i = 1, 20000 do t[i % size + 1] = " + value + " end"
+		if _, err := runWithin(s, mustCompile(t, "local size = 1e9 "+loop), 1<<20, time.Minute); err != ErrMemory {
+			t.Errorf("%s, kept: %v", name, err)
+		}
+		if _, err := runWithin(s, mustCompile(t, "local size = 10 "+loop), 1<<20, time.Minute); err != nil {
+			t.Errorf("%s, as garbage: %v", name, err)
+		}
+	}
+	for script, want := range map[string]error{
+		"local s, t = ('x'):rep(9e5), {} for i = 1, 1000 do t[i] = s end collectgarbage()":               nil,
+		"for i = 1, 20 do local s = ('x'):rep(9e5) end":                                                  nil,
+		"local s = ('x'):rep(6e5) pcall(string.upper, s)":                                                ErrMemory,
+		"cjson.decode('[' .. ('[],'):rep(3e4) .. '1]')":                                                  ErrMemory,
+		"cmsgpack.unpack('\\220\\255\\255' .. ('\\144'):rep(65535))":                                     ErrMemory,
+		"local s = ('x'):rep(1e5) .. 'y' local function f() s:gsub('y', f) end f()":                      ErrMemory,
+		"local function f(...) return 1 + f(1, ...) end pcall(f)":                                        ErrMemory,
+		"local function f() local s = ('x'):rep(1e5) coroutine.resume(coroutine.create(f)) end pcall(f)": ErrMemory,
+	} {
+		if _, err := runWithin(s, mustCompile(t, script), 1<<20, time.Minute); err != want {
+			t.Errorf("%s: %v, want %v", script, err, want)
+		}
+	}
+}
+
+// TestMemoryIsExact compares the meter with Go's heap.
+func TestMemoryIsExact(t *testing.T) {
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	s := NewState()
+	for name, value := range allocations {
+		script := mustCompile(t, "local t, big = {}, ('x'):rep(300) for i = 1, 4096 do t[i] = "+value+" end collectgarbage() return t")
+		before := heap()
+		kept, err := runWithin(s, script, MaxMemory, time.Minute)
+		ratio := float64(s.l.Used()) / float64(heap()-before)
+		if err != nil || ratio < 0.8 || ratio > 1.2 {
+			t.Errorf("%s: the meter counts %.2f of the heap; %v", name, ratio, err)
+		}
+		runtime.KeepAlive(kept)
+	}
+}
+
+// TestMemoryOfLibrary checks that a library cannot collect memory over many calls.
+func TestMemoryOfLibrary(t *testing.T) {
+	library := mustCompile(t, "local kept = {} redis.register_function('f', function() kept[#kept + 1] = ('x'):rep(1e8) end)")
+	s := NewState()
+	for call, want := range []error{nil, nil, ErrMemory, nil} {
+		err := s.Run(&Run{Script: library, Function: "f", Host: new(testHost), Out: resp.NewWriter(2, nil), Limit: time.Minute})
+		if err != want {
+			t.Errorf("call %d: %v, want %v", call, err, want)
+		}
+	}
+}
+
+// killingHost kills the script at its first command.
+type killingHost struct {
+	testHost
+	s *State
+}
+
+func (h *killingHost) Call(proto int, words [][]byte) ([]byte, error) {
+	h.s.Kill()
+	return h.testHost.Call(proto, words)
+}
+
+// TestKill checks that each kind of long work counts as steps: the script is killed before the work, and must not
+// complete it. No clock is involved. One State runs all scripts.
+func TestKill(t *testing.T) {
+	const prepare = "local s, t, empty = ('x'):rep(1e6), {}, {} for i = 1, 1e5 do t[i] = i empty[i] = i end " +
+		"for i = 1, 1e5 do empty[i] = nil end local copy, json = s:upper():lower(), cjson.encode(t) redis.call('ok') "
+	s := NewState()
+	for _, work := range []string{
+		"for i = 1, 1e5 do end", "local i = 0 while i < 1e5 do i = i + 1 end", "local i = 0 repeat i = i + 1 until i > 1e5",
+		"for _ in pairs(t) do end", "for _ in ipairs(t) do end", "next(empty)", "pcall(function() for i = 1, 1e5 do end end)",
+		"local function f(n) if n > 0 then return f(n - 1) end end f(1e5)",
+		"coroutine.resume(coroutine.create(function() for i = 1, 1e5 do end end))",
+		"local _ = s == copy", "local _ = s < copy", "local _ = t[s]", "local _ = s .. s", "tonumber(s)", "tonumber(s, 36)",
+		"s:find('y', 1, true)", "s:find('%d')", "s:gsub('y', '')", "s:gmatch('y')()", "s:rep(2)", "s:upper()", "s:reverse()",
+		"s:sub(2)", "string.format('%q', s)", "s:format()", "table.sort(t)", "table.concat(t)", "table.insert(t, 1, 0)",
+		"table.remove(t, 1)", "table.maxn(t)", "unpack(t, 1, 7000)", "cjson.encode(t)", "cjson.decode(json)", "cmsgpack.pack(t)",
+		"struct.size(s)", "redis.sha1hex(s)", "loadstring(s)", "collectgarbage()", "return t",
+	} {
+		err := s.Run(&Run{Script: mustCompile(t, prepare+work), Host: &killingHost{s: s}, Out: resp.NewWriter(2, nil), Limit: time.Hour})
+		if !errors.Is(err, ErrKilled) || !s.Ended() {
+			t.Errorf("%s: %v", work, err)
+		}
+	}
+	if got, err := runText(s, "return 1", time.Minute); got != ":1\r\n" || s.Ended() {
+		t.Errorf("afterwards: %q, %v", got, err)
+	}
+}
+
+// TestTableWork checks that ways to use a table take a number of steps that is linear. It counts them by the memory
+// that resizing allocates.
+func TestTableWork(t *testing.T) {
+	for _, script := range []string{
+		"local t = {} for i = 1, 1024 do t[-i] = i end for i = 1025, 20000 do t[1024 - i] = nil t[-i] = i end",
+		"local t = {} for i = 1, 20000 do t[i] = i t[i - 1000] = nil end",
+		"local t = {} for i = 20000, 1, -1 do t[i] = i end",
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := runText(NewState(), script, time.Minute)
+		runtime.ReadMemStats(&after)
+		if size := after.TotalAlloc - before.TotalAlloc; err != nil || size > 8<<20 {
+			t.Errorf("%s: %d MB, %v", script, size>>20, err)
+		}
+	}
+}
+
+// TestAllocations checks that only KEYS and ARGV are allocated for a script that calculates and calls functions.
+func TestAllocations(t *testing.T) {
+	s, out := NewState(), resp.NewWriter(2, nil)
+	r := &Run{Script: mustCompile(t, "local n = 0 for i = 1, 100 do n = math.max(n, i % 7) end return n"), Out: out, Limit: time.Minute}
+	if n := testing.AllocsPerRun(100, func() {
+		out.Truncate(0)
+		s.Run(r)
+	}); n != 2 {
+		t.Errorf("%v allocations, want 2", n)
+	}
+}
