@@ -2,6 +2,7 @@ package lua
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -168,7 +169,9 @@ func flagsOf(l *vm.Machine, v vm.Value) (all []string) {
 			refuseCall(l, "unknown flag given")
 		}
 		l.Spend(len(flag))
-		all = append(all, flag)
+		if !slices.Contains(all, flag) {
+			all = append(all, flag)
+		}
 	}
 	return all
 }

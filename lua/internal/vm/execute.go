@@ -85,6 +85,12 @@ frames:
 						continue
 					}
 				}
+			case OpMethod:
+				if v := m.method(r[i.B], &k[i.X]); !v.IsNil() && k[i.X].Value.length() < longString {
+					r[i.A+1] = r[i.B]
+					r[i.A] = v
+					continue
+				}
 			case OpNewTable:
 				r[i.A] = m.NewTable(int(i.X), 1<<i.B>>1).Value()
 				continue

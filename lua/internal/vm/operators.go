@@ -87,6 +87,20 @@ func (m *Machine) index(v, key Value, register int) Value {
 	return Value{}
 }
 
+// method returns a method of a string or a table, if it is in the table or in the one that __index names. Otherwise it
+// returns nil.
+func (m *Machine) method(v Value, name *Constant) Value {
+	if t := v.Table(); t != nil {
+		if found := t.constant(name); !found.IsNil() {
+			return found
+		}
+	}
+	if class := m.metamethod(v, &eventIndex).Table(); class != nil {
+		return class.constant(name)
+	}
+	return Value{}
+}
+
 // setIndex carries out v[key] = value.
 func (m *Machine) setIndex(v, key, value Value, register int) {
 	for range maxIndexChain {
