@@ -52,13 +52,19 @@ func compareScripts(t *testing.T, n int, script func(seed uint64) string, note f
 	differences := 0
 	for seed := first; seed < first+uint64(n); seed++ {
 		text := script(seed)
-		request := appendCommand(appendCommand(nil, "EVAL", text, "0"), "SCRIPT", "FLUSH")
-		got, err := subject.pipeline(request, 2)
+		request := appendCommand(nil, "EVAL", text, "0")
+		must(t, subject.send(request))
+		must(t, redis.send(request))
+		got, err := subject.read()
 		must(t, err)
-		want, err := redis.pipeline(request, 2)
+		want, err := redis.read()
 		must(t, err)
-		if bytes.Equal(got[0].raw, want[0].raw) {
-			note(want[0])
+		if seed%100 == 0 {
+			subject.mustDo(t, "SCRIPT", "FLUSH")
+			redis.mustDo(t, "SCRIPT", "FLUSH")
+		}
+		if bytes.Equal(got.raw, want.raw) {
+			note(want)
 			continue
 		}
 		differences++
@@ -66,7 +72,7 @@ func compareScripts(t *testing.T, n int, script func(seed uint64) string, note f
 			t.Logf("the script of seed %d:\n%s", seed, text)
 		}
 		if differences <= 10 {
-			a, b := firstDifferentLines(got[0].str(), want[0].str())
+			a, b := firstDifferentLines(got.str(), want.str())
 			t.Errorf("seed %d:\n got %.500q\nwant %.500q", seed, a, b)
 		}
 	}

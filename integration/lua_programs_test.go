@@ -9,8 +9,9 @@ import (
 )
 
 // luaPrelude begins each generated program. A program reports values with out, which shows nothing that may differ
-// between two right interpreters: addresses, the order of pairs, and the sign of NaN. fuel bounds the calls.
-const luaPrelude = `local log, fuel = {}, 150
+// between two right interpreters: addresses, the order of pairs, and the sign of NaN. fuel bounds the calls,
+// so that they stay below the 200 levels of pcall that Redis allows.
+const luaPrelude = `local log, fuel = {}, 45
 local function show(v, depth)
   if v ~= v then return 'nan' elseif type(v) == 'number' then return string.format('%.17g', v) end
   if type(v) == 'string' then return '"' .. v:gsub('%-nan', 'nan') .. '"' end
@@ -132,23 +133,24 @@ func (w *luaWriter) placeholder(kind byte, depth int) string {
 	return w.pick("==", "~=", "<", "<=", ">", ">=")
 }
 
-// visible returns the variables that no other one hides.
-func (w *luaWriter) visible() (all []luaVariable) {
-	for i, v := range w.variables {
-		if !slices.ContainsFunc(w.variables[i+1:], func(later luaVariable) bool { return later.name == v.name }) {
-			all = append(all, v)
-		}
-	}
-	return all
+// hidden reports whether a later variable has the same name as variable i.
+func (w *luaWriter) hidden(i int) bool {
+	return slices.ContainsFunc(w.variables[i+1:], func(later luaVariable) bool { return later.name == w.variables[i].name })
 }
 
 // variable returns the name of a variable of a type, or another expression if there is none.
 func (w *luaWriter) variable(of luaType, other string) string {
-	all := slices.DeleteFunc(w.visible(), func(v luaVariable) bool { return v.of != of })
-	if len(all) == 0 {
-		return other
+	found := 0
+	for i, v := range w.variables {
+		if v.of != of || w.hidden(i) {
+			continue
+		}
+		found++
+		if w.IntN(found) == 0 {
+			other = v.name
+		}
 	}
-	return all[w.IntN(len(all))].name
+	return other
 }
 
 // add declares a variable. There are few names, so that they hide each other.
@@ -194,8 +196,13 @@ func (w *luaWriter) value(depth int) string {
 	if depth <= 0 {
 		return w.expand(0, "nil", "$c", "$c", "$n", "$s", "$t.x", "$f", "$t")
 	}
-	if w.IntN(5) == 0 {
-		return w.pick(w.constructor(depth), w.multiple(depth), "("+w.multiple(depth)+")")
+	switch w.IntN(15) {
+	case 0:
+		return w.constructor(depth)
+	case 1:
+		return w.multiple(depth)
+	case 2:
+		return "(" + w.multiple(depth) + ")"
 	}
 	return w.expand(depth, "$n", "$s", "$c", "$a and $a", "$a or $a", "($a or $a) and $a", "$c and $a or $a", "$t[ $k ]",
 		"$t.y", "$F", "rawget($t, $k)", "(object{} $o ($n))", "(($n) $o object{$a})", "(-object{})", "object{}[ $k ]",
@@ -275,8 +282,10 @@ func (w *luaWriter) declare(of luaType) string {
 // report returns a statement that shows the variables.
 func (w *luaWriter) report() string {
 	var names []string
-	for _, v := range w.visible() {
-		names = append(names, v.name)
+	for i, v := range w.variables {
+		if !w.hidden(i) {
+			names = append(names, v.name)
+		}
 	}
 	return "out(" + strings.Join(names, ", ") + ")"
 }

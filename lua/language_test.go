@@ -50,6 +50,7 @@ func TestLanguage(t *testing.T) {
 		{"return struct.unpack('>d', '\\127\\243\\0\\0\\0\\0\\0\\0')", "nan 9"},
 		{"return type(cmsgpack.unpack('\\203\\127\\243\\0\\0\\0\\0\\0\\0'))", "number"},
 		{"return cmsgpack.pack(127, 128, -33, -129, 65536, 2^32):byte(1, 9)", "127 204 128 208 223 209 255 127 206"},
+		{"return tonumber('12\\0x'), tonumber('\\0'), tonumber('+-1')", "12 nil nil"},
 		{"return xpcall(error, error)", "false error in error handling"},
 
 		{"local t = {} return t.a.b", "error: 1: attempt to index field 'a' (a nil value)"},

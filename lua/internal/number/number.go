@@ -39,8 +39,9 @@ func Unusual(f float64) string {
 // spaces are the bytes that C's isspace accepts.
 const spaces = " \t\n\v\f\r"
 
-// Parse converts a string as Lua does in arithmetic and in tonumber.
+// Parse converts a string as Lua does in arithmetic and in tonumber. As in C, a zero byte ends it.
 func Parse(s string) (f float64, ok bool) {
+	s, _, _ = strings.Cut(s, "\x00")
 	if s != "" && (s[0] <= ' ' || s[len(s)-1] <= ' ') {
 		s = strings.Trim(s, spaces)
 	}
@@ -97,6 +98,7 @@ func isDecimal(s string) bool {
 
 // ParseInBase converts a string of digits in a base other than 10, as C's strtoul does.
 func ParseInBase(s string, base int) (f float64, ok bool) {
+	s, _, _ = strings.Cut(s, "\x00")
 	s = strings.Trim(s, spaces)
 	digits, negative := strings.CutPrefix(s, "-")
 	if !negative {

@@ -212,9 +212,11 @@ func (p *parser) table() Expr {
 	return t
 }
 
-// following returns the token after the current one.
+// following returns the token after the current one. As in Lua, the current one then counts as being in the same line,
+// which allows a line break in {f (1)}.
 func (p *parser) following() Token {
 	ahead := p.scanner
 	ahead.next()
+	p.aheadLine = ahead.line
 	return ahead.token
 }

@@ -9,11 +9,12 @@ import (
 
 // scanner splits a text into tokens. It is a value, so the parser can look ahead with a copy.
 type scanner struct {
-	src      string
-	at       int
-	line     int // at the end of the token
-	lastLine int // at the end of the previous token
-	count    int // of tokens
+	src       string
+	at        int
+	line      int // at the end of the token
+	lastLine  int // at the end of the previous token
+	aheadLine int // at the end of the last token that the parser has looked ahead to
+	count     int // of tokens
 
 	token  Token
 	raw    string // the token as it is written
@@ -28,6 +29,9 @@ func (s *scanner) fail(why string) {
 		s.failNear(why, "<eof>")
 	case s.token == tString && s.raw[0] != '[':
 		s.failNear(why, s.raw[:1]+s.text+s.raw[:1])
+	case s.token == tString:
+		brackets := strings.IndexByte(s.raw[1:], '[') + 2
+		s.failNear(why, s.raw[:brackets]+s.text+s.raw[len(s.raw)-brackets:])
 	case s.token == tUnknown && (s.raw[0] < ' ' || s.raw[0] == 127):
 		s.failNear(why, fmt.Sprintf("char(%d)", s.raw[0]))
 	}
@@ -49,7 +53,7 @@ func (s *scanner) peek(n int) byte {
 
 // next reads the next token.
 func (s *scanner) next() {
-	s.lastLine = s.line
+	s.lastLine = max(s.line, s.aheadLine)
 	s.skipSpace()
 	if s.at == len(s.src) {
 		s.token = tEOF
