@@ -54,6 +54,7 @@ type interpreter struct {
 	allowOOM bool  // it may write when maxmemory is exceeded
 	database uint8 // the one that the script uses
 	messages []publication
+	handed   int64 // bytes of the words of its writes and messages
 }
 
 func newInterpreter() *interpreter {
@@ -83,6 +84,7 @@ func (c *call) runScript(s *script, n int) {
 	x := all.interpreter()
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
 	x.wrote.Store(false)
+	x.handed = 0
 	x.database, x.tracked = c.Database, false
 	x.began, x.name = c.Wall, s.function
 	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.Args[3 : 3+n], Args: c.Args[3+n:], Host: x, Out: c.W,

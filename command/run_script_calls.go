@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"sync"
 	"time"
 
@@ -35,6 +36,9 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 	if r.has(write) {
 		x.wrote.Store(true)
 	}
+	if r.any(write|mayReplicate) && x.keepsTooMuch() {
+		return nil, errKeepsTooMuch
+	}
 	if !r.keyed() {
 		err = x.callWithoutKeys()
 	} else {
@@ -50,6 +54,20 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		x.note(r, time.Since(x.began)-began, false)
 	}
 	return w.Bytes(), err
+}
+
+// maxKept bounds the bytes of a script's writes and messages, which stay in memory until its end.
+const maxKept = 1 << 30
+
+var errKeepsTooMuch = errors.New("ERR the script was ended, because its writes and messages exceed 1 GB")
+
+// keepsTooMuch counts a write or a message, and reports whether the script exceeds maxKept with it.
+func (x *interpreter) keepsTooMuch() bool {
+	const perWord = 32
+	c := &x.call
+	x.handed += int64(wordBytes(c.Args) + perWord*len(c.Args))
+	// Scratched is an upper bound of Growth, and is quicker.
+	return x.handed > maxKept || c.Txn.Scratched() > maxKept && c.Txn.Growth() > maxKept
 }
 
 // refusal returns the reason why a script must not call a command, or "".

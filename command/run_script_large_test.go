@@ -12,3 +12,14 @@ func TestLongScriptChangesLargeCollection(t *testing.T) {
 		{"LINDEX l 5000", `"x"`},
 	})
 }
+
+// TestScriptsKeepBoundedMessages publishes one string again and again. The interpreter's own count does not see the
+// messages, because the script could drop each string.
+func TestScriptsKeepBoundedMessages(t *testing.T) {
+	inOneSlot(t)
+	playTable(t, []genericStep{
+		{`EVAL "redis.call('SET', KEYS[1], 1) local s = ('x'):rep(1e6) for i = 1, 1100 do redis.call('PUBLISH', 'c', s) end" 1 k`,
+			"-" + errKeepsTooMuch.Error()},
+		{"EXISTS k", ":0"},
+	})
+}

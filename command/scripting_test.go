@@ -207,7 +207,7 @@ func (tc *scriptCase) check(t *testing.T, c *adminClient) {
 }
 
 func TestScriptErrors(t *testing.T) {
-	const notLua = "-ERR Error compiling script (new function): user_script:1: parse error near '<eof>'\r\n"
+	const notLua = "-ERR Error compiling script (new function): user_script:1: '=' expected near '<eof>'\r\n"
 	const noScript = "-NOSCRIPT No matching script. Please use EVAL.\r\n"
 	zeros := strings.Repeat("0", 40)
 	runAdminCases(t, []adminCase{

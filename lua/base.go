@@ -29,11 +29,14 @@ func baseAssert(l *vm.Machine) int {
 
 // baseCollectGarbage frees nothing, because the collector serves the whole process. It only updates the count.
 func baseCollectGarbage(l *vm.Machine) int {
-	switch l.StrOr(1, "collect") {
+	switch option := l.StrOr(1, "collect"); option {
 	case "count":
 		return l.PushNumber(float64(l.Used()) / 1024)
 	case "collect":
 		l.Collect()
+	case "stop", "restart", "step", "setpause", "setstepmul":
+	default:
+		l.Errorf("bad argument #1 to 'collectgarbage' (invalid option '%s')", option)
 	}
 	return l.PushNumber(0)
 }

@@ -3,6 +3,7 @@ package lua
 import (
 	"errors"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -172,5 +173,60 @@ func TestAllocations(t *testing.T) {
 		s.Run(r)
 	}); n != 2 {
 		t.Errorf("%v allocations, want 2", n)
+	}
+}
+
+// TestLibrariesCountMemory gives scripts little memory and much time, so that only the count of memory can end them.
+func TestLibrariesCountMemory(t *testing.T) {
+	for name, script := range map[string]string{
+		"doubling": "local s = 'x' while true do s = s .. s end",
+		"format":   "local s = string.rep('x', 3e6) return string.format('%s%s', s, s)",
+		"gsub":     "return string.gsub(string.rep('x', 1e4), 'x', string.rep('y', 1e4))",
+		"concat":   "local t, s = {}, string.rep('x', 1e5) for i = 1, 1000 do t[i] = s end return table.concat(t)",
+		"table":    "local t = {} for i = 1, 1e7 do t[i] = {i} end",
+	} {
+		if _, err := runWithin(NewState(), mustCompile(t, script), 8<<20, time.Hour); err != ErrMemory {
+			t.Errorf("%s: error %v, want %v", name, err, ErrMemory)
+		}
+	}
+}
+
+// TestJoinedNumbersKeepNoRoom keeps strings that were joined from many short numbers. They must not use much more
+// memory than is counted for them.
+func TestJoinedNumbersKeepNoRoom(t *testing.T) {
+	script := mustCompile(t, "local t, n = {}, 1 for i = 1, 20000 do t[i] = "+strings.Repeat("n..", 149)+"n end return t")
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	result, err := runWithin(NewState(), script, 8<<20, time.Hour)
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	runtime.KeepAlive(result)
+	if grown := int64(after.HeapAlloc - before.HeapAlloc); err != nil || grown > 16<<20 {
+		t.Errorf("the result keeps %d bytes, error %v", grown, err)
+	}
+}
+
+// logKiller kills the script that calls it, and counts the calls.
+type logKiller struct {
+	testHost
+	state *State
+	lines int
+}
+
+func (h *logKiller) Log(int, string) {
+	h.state.Kill()
+	h.lines++
+}
+
+// TestKillWhileCallsReturn kills a script at the bottom of a recursion. The long code after each call must not run.
+func TestKillWhileCallsReturn(t *testing.T) {
+	s := NewState()
+	host := &logKiller{state: s}
+	script := mustCompile(t, "local function f(n) if n > 0 then f(n - 1) end local x, y = 1.5 "+
+		strings.Repeat("y = x * x ", 20000)+" redis.log(0, 'returns') end f(1000)")
+	err := s.Run(&Run{Script: script, Host: host, Limit: time.Hour})
+	if err != ErrKilled || host.lines > 2 {
+		t.Errorf("error %v after %d returns", err, host.lines)
 	}
 }

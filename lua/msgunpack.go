@@ -24,16 +24,16 @@ func unpackSome(l *vm.Machine, limit, offset int) int {
 		l.Errorf("Start offset %d greater than input length %d.", offset, len(text))
 	}
 	r := unpacker{l: l, rest: text[offset:]}
-	l.Hold()
 	l.Push(vm.Nil) // the place of the offset
 	first, n := l.Top(), 0
 	for ; r.rest != "" && (limit == 0 || n < limit); n++ {
 		if n == maxUnpack {
 			l.Errorf("too many results to unpack")
 		}
+		l.Hold()
 		l.Push(r.value(0))
+		l.Release()
 	}
-	l.Release()
 	if limit == 0 {
 		return n
 	}

@@ -27,6 +27,12 @@ type Output interface {
 // maxResult is the most levels of tables in a result.
 const maxResult = 1000
 
+// A value in a reply has at most headBytes besides its text, and the text of a number has at most numberBytes.
+const (
+	headBytes   = 16
+	numberBytes = 24
+)
+
 // resultWriter writes the result of a script.
 type resultWriter struct {
 	l       *vm.Machine
@@ -37,12 +43,13 @@ type resultWriter struct {
 }
 
 func (w *resultWriter) write(v vm.Value) error {
-	w.count(4)
+	w.count(headBytes)
 	switch text, isText := v.Text(); {
 	case isText:
 		w.count(len(text))
 		w.out.BulkString(text)
 	case v.IsNumber():
+		w.count(numberBytes)
 		w.out.Int(int64(number.ToInt(v.Float())))
 	case v.Kind() == vm.KindBool:
 		w.bool(v.Truth())
@@ -102,6 +109,7 @@ func (w *resultWriter) table(t *vm.Table) error {
 		return nil
 	}
 	if v := t.Field("double"); v.IsNumber() {
+		w.count(numberBytes)
 		w.out.Double(v.Float())
 		return nil
 	}

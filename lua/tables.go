@@ -33,7 +33,7 @@ func tableInsert(l *vm.Machine) int {
 		l.SetElement(t, n, l.Arg(2))
 	case 3:
 		i := l.Int(2)
-		for ; n > i && i > 0; n-- {
+		for ; n > i; n-- {
 			l.Spend(1)
 			l.SetElement(t, n, t.Element(n-1))
 		}

@@ -58,23 +58,22 @@ func Parse(s string) (f float64, ok bool) {
 		}
 		return f, len(digits) > 0
 	}
-	switch lower := strings.ToLower(digits); {
-	case lower == "nan" && negative:
+	switch isNaN := strings.EqualFold(digits, "nan"); {
+	case isNaN && negative:
 		return math.Copysign(math.NaN(), -1), true
-	case lower == "nan":
+	case isNaN:
 		return math.NaN(), true
-	case lower[0] == '-', lower[0] == '+':
+	case digits[0] == '-', digits[0] == '+':
 		return 0, false
-	case lower == "inf", lower == "infinity":
-	case strings.HasPrefix(lower, "0x"):
-		if strings.Trim(lower[2:], "0123456789abcdef.p+-") != "" {
+	case strings.EqualFold(digits, "inf"), strings.EqualFold(digits, "infinity"):
+	case strings.HasPrefix(digits, "0x"), strings.HasPrefix(digits, "0X"):
+		if strings.Trim(digits[2:], "0123456789abcdefABCDEF.pP+-") != "" {
 			return 0, false
 		}
-		digits = lower
-		if !strings.Contains(lower, "p") {
+		if !strings.ContainsAny(digits, "pP") {
 			digits += "p0"
 		}
-	case strings.Trim(lower, "0123456789.e+-") != "":
+	case strings.Trim(digits, "0123456789.eE+-") != "":
 		return 0, false
 	}
 	f, err := strconv.ParseFloat(digits, 64)
@@ -129,8 +128,6 @@ func ToInt(f float64) int {
 // Remainder is a%b as Lua defines it. It is not exact if a/b is above 2^53.
 func Remainder(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) }
 
-// Power is a^b.
-func Power(a, b float64) float64 { return Invalid(math.Pow(a, b), a, b) }
 
 // Invalid returns the result of a function of a and b. If the function has made a NaN, that is negative.
 func Invalid(result, a, b float64) float64 {

@@ -113,7 +113,7 @@ func (m *Machine) insertCallHandler(slot int) *Function {
 // enter makes the frame of a closure. The extra arguments of a vararg function stay below its registers.
 func (m *Machine) enter(fn *Function, slot, want int) {
 	p, base, n := fn.proto, slot+1, m.top-slot-1
-	m.Spend(4 + n + len(p.Code)>>1)
+	m.Spend(4 + n + len(p.Code)>>2)
 	if p.IsVararg && n > p.Params {
 		base = m.top
 	}

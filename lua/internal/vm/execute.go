@@ -271,6 +271,8 @@ frames:
 				if n == All {
 					n = m.top - from
 				}
+				f.pc = pc
+				m.Spend(n + len(f.fn.proto.Code)>>2) // enter's steps may be long ago, and deep calls return without others
 				m.closeUpvalues(f.base)
 				m.finish(from, n)
 				continue frames

@@ -237,21 +237,23 @@ func (m *Machine) concatObjects(slot int) Value {
 
 // join joins strings and numbers.
 func (m *Machine) join(parts []Value) Value {
-	size := 0
+	size, forNumbers := 0, 0
 	for _, v := range parts {
 		if v.IsString() {
 			size += v.length()
 		} else {
-			size += maxNumberText
+			forNumbers += maxNumberText
 		}
 	}
-	if size < longString {
+	// A builder keeps the room that numbers have not used, and the census would not see that.
+	if size < longString || forNumbers > size/8 {
 		b := m.Buffer()
 		for _, v := range parts {
 			b.WriteValue(v)
 		}
 		return b.Finish()
 	}
+	size += forNumbers
 	m.Allocate(size)
 	var b strings.Builder
 	b.Grow(size)

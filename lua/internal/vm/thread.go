@@ -91,6 +91,9 @@ func (m *Machine) proceed(args []Value) {
 		m.call(0, All)
 	} else {
 		m.finish(from, len(args))
+		if len(m.frames) > 0 && m.frame().fn.proto != nil { // the rest of the function runs now
+			m.steps -= len(m.frame().fn.proto.Code) >> 2
+		}
 	}
 	m.execute(0)
 }
