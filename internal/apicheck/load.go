@@ -25,6 +25,10 @@ import (
 
 const module = "github.com/rldb/rldb"
 
+// dropped is a dependency of 0.2.0 that the working tree does not have. No exported declaration uses its types, so they
+// stay unknown.
+const dropped = "github.com/yuin/gopher-lua"
+
 // loader type-checks the declarations of one version of the module, which is much faster than compiling it. The types
 // of other modules come from the compiled packages that the working tree uses.
 type loader struct {
@@ -113,7 +117,7 @@ func (l *loader) findExternal(root string) error {
 	for _, files := range l.files {
 		for _, file := range files {
 			for _, spec := range file.Imports {
-				if name := strings.Trim(spec.Path.Value, `"`); l.files[name] == nil {
+				if name := strings.Trim(spec.Path.Value, `"`); l.files[name] == nil && !strings.HasPrefix(name, dropped) {
 					imports[name] = true
 				}
 			}
@@ -147,9 +151,14 @@ func (l *loader) Import(name string) (*types.Package, error) {
 		return p, nil
 	}
 	l.checked[name] = nil
-	config := types.Config{Importer: l, IgnoreFuncBodies: true}
-	p, err := config.Check(name, l.positions, l.files[name], nil)
-	if err != nil {
+	var errs []error
+	config := types.Config{Importer: l, IgnoreFuncBodies: true, Error: func(err error) {
+		if !strings.Contains(err.Error(), "could not import "+dropped) {
+			errs = append(errs, err)
+		}
+	}}
+	p, _ := config.Check(name, l.positions, l.files[name], nil) // errs has its errors
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	l.checked[name] = p

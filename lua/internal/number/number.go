@@ -128,7 +128,6 @@ func ToInt(f float64) int {
 // Remainder is a%b as Lua defines it. It is not exact if a/b is above 2^53.
 func Remainder(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) }
 
-
 // Invalid returns the result of a function of a and b. If the function has made a NaN, that is negative.
 func Invalid(result, a, b float64) float64 {
 	if math.IsNaN(result) && !math.IsNaN(a) && !math.IsNaN(b) {
