@@ -398,6 +398,9 @@ func TestWishesComeTrue(t *testing.T) {
 			if twice || staying == 0 {
 				continue // two newcomers with one address wait forever, and the last member stays
 			}
+			if slices.Contains(c.d.Gone, f.ID) {
+				want = false // it was given up while another node had its address, and has come back too late
+			}
 			if c.d.Holds(f.ID) != want {
 				t.Fatalf("%c is in the ring: %v; the last decision is %v, %+v", f.ID[0], c.d.Holds(f.ID), c.d, c.facts)
 			}
