@@ -50,11 +50,12 @@ func blockingChoices() []choice {
 func whileBlocked(command []string, others unit, how string) unit {
 	name := []string{fmt.Sprintf("%q, meanwhile %v, then unblock", command, others), how}
 	return unit{{args: name, blocks: command, check: func(ref, sub client) string {
-		want, err := ref.whileBlocked(command, others, how)
+		want, err := ref.whileBlocked(command, others, how, false)
 		if err != nil {
 			return "redis-server: " + err.Error()
 		}
-		got, err := sub.whileBlocked(command, others, how)
+		answered := string(want[len(others)].raw) == ":0\r\n" // CLIENT UNBLOCK has found no blocked client
+		got, err := sub.whileBlocked(command, others, how, answered)
 		if err != nil {
 			return "rldb: " + err.Error()
 		}
@@ -67,7 +68,8 @@ func whileBlocked(command []string, others unit, how string) unit {
 	}}}
 }
 
-func (cl client) whileBlocked(command []string, others unit, how string) (replies []frame, err error) {
+// whileBlocked plays one side of the function above. answered says that the other commands end the wait.
+func (cl client) whileBlocked(command []string, others unit, how string, answered bool) (replies []frame, err error) {
 	id, err := cl[0].do("CLIENT", "ID")
 	if err != nil {
 		return nil, err
@@ -78,7 +80,10 @@ func (cl client) whileBlocked(command []string, others unit, how string) (replie
 	if err := cl.untilSettled(id.str()); err != nil {
 		return nil, err
 	}
-	for _, s := range append(others, cmd("CLIENT", "UNBLOCK", id.str(), how)) {
+	for i, s := range append(others, cmd("CLIENT", "UNBLOCK", id.str(), how)) {
+		if i == len(others) && answered {
+			cl.untilAnsweredInCluster()
+		}
 		f, err := cl[1].do(s.args...)
 		if err != nil {
 			return nil, err
@@ -87,6 +92,16 @@ func (cl client) whileBlocked(command []string, others unit, how string) (replie
 	}
 	f, err := cl[0].read()
 	return append(replies, f), err
+}
+
+// untilAnsweredInCluster waits for the first connection's reply. A member may serve a blocked client only after it has
+// answered the write, if that client is still asking the leader. A standalone node gets no such time.
+func (cl client) untilAnsweredInCluster() {
+	info, err := cl[1].do("INFO", "cluster")
+	if err == nil && strings.Contains(info.str(), "cluster_enabled:1") {
+		cl[0].SetReadDeadline(time.Now().Add(cl[1].timeout))
+		_, _ = cl[0].r.Peek(1) // the comparison reports a missing reply
+	}
 }
 
 // untilSettled waits until the first connection is blocked, or has a reply.
