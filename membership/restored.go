@@ -9,7 +9,7 @@ import "github.com/rldb/rldb/ring"
 // Deprecated: Use [Info].
 type Self = Info
 
-// Primary returns the member that clients are told to use for a slot. It returns false if there is none.
+// Primary returns the member that serves a slot's clients. It returns false if there is none.
 //
 // Deprecated: Use [View.PrimaryIndex].
 func (v *View) Primary(slot uint16) (Member, bool) {

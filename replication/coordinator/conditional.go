@@ -15,8 +15,8 @@ import (
 // maxTries is how often a conditional command reads and decides: with the pauses between, for half a second or so.
 const maxTries = 30
 
-// conditional is a command whose outcome depends on what is there. It keeps its keys acquired on this node until it has
-// ended. Replicas notice writes of other nodes: they reject a record that does not cover theirs.
+// conditional is a command whose result depends on the old values. It holds its keys on this node until it
+// ends. Replicas notice writes of other nodes: they reject a record that does not cover theirs.
 type conditional struct {
 	operation
 	call   *Call
