@@ -84,11 +84,11 @@ func CheckDir[F File](disk FS[F], dir, name string, write bool) (*Format, error)
 		return f, err
 	}
 	if err == nil {
-		err = Mark{name, FormatFull}.Check(dir, string(text))
+		err = Mark{name, FormatEdits}.Check(dir, string(text))
 	}
 	if err == nil {
 		m, _ := ParseMark(dir, string(text)) // Check has accepted it
-		f.full.Store(m.Format == FormatFull)
+		f.current.Store(int32(m.Format))
 	}
 	return f, err
 }
@@ -118,29 +118,40 @@ func checkNew[F File](disk FS[F], dir string, write bool) error {
 
 // Format is the format of an open data directory. It is safe for concurrent use.
 type Format struct {
-	full atomic.Bool
-	mu   sync.Mutex // held by Upgrade
-	mark func(format int) error
+	current  atomic.Int32
+	advanced atomic.Bool // see Advance
+	mu       sync.Mutex  // held by Upgrade
+	mark     func(format int) error
 }
 
-// Full reports whether the format is FormatFull.
-func (f *Format) Full() bool { return f.full.Load() }
+// Full reports whether the format is FormatFull or a later one.
+func (f *Format) Full() bool { return f.current.Load() >= FormatFull }
 
-// Upgrade durably changes the format to FormatFull, so that versions that do not know it refuse the
-// directory.
+// Edits reports whether the format is FormatEdits.
+func (f *Format) Edits() bool { return f.current.Load() >= FormatEdits }
+
+// Advance makes later calls of Upgrade change the format to FormatEdits. It writes nothing.
+func (f *Format) Advance() { f.advanced.Store(true) }
+
+// Upgrade durably changes the format to FormatFull, or after Advance to FormatEdits, so that versions that do not know
+// it refuse the directory.
 func (f *Format) Upgrade() error {
-	if f.Full() {
+	wanted := int32(FormatFull)
+	if f.advanced.Load() {
+		wanted = FormatEdits
+	}
+	if f.current.Load() >= wanted {
 		return nil
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.Full() {
+	if f.current.Load() >= wanted {
 		return nil
 	}
-	if err := f.mark(FormatFull); err != nil {
+	if err := f.mark(int(wanted)); err != nil {
 		return cmp.Or(Shortage(err), err)
 	}
-	f.full.Store(true)
+	f.current.Store(wanted)
 	return nil
 }
 

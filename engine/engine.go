@@ -217,6 +217,14 @@ type Upgrader interface {
 	Upgraded() bool
 }
 
+// Advancer is an optional interface of engines with a data directory.
+type Advancer interface {
+	// Advance allows FormatEdits: the directory gets it with the next upgrade. See [Txn.Upgrade].
+	Advance()
+	// Advanced reports whether the directory has FormatEdits.
+	Advanced() bool
+}
+
 // Refuser is an optional interface of engines that refuse writes when their disk fails: see Health.
 type Refuser interface {
 	// Refusal returns the reason why the engine refuses writes now, or nil if it accepts them. The

@@ -21,13 +21,14 @@ var ErrDirectory = errors.New("wrong data directory")
 // from using the files of another engine or of a later version.
 type Mark struct {
 	Engine string
-	Format int // FormatPlain or FormatFull
+	Format int // FormatPlain, FormatFull or FormatEdits
 }
 
-// The formats of data directories. Version 0.1.0 knows only the first one.
+// The formats of data directories. Version 0.1.0 knows only the first one, and 0.2.0 the first two.
 const (
 	FormatPlain = 1 // only strings of space 0
 	FormatFull  = 2 // also other spaces and other types
+	FormatEdits = 3 // also edits in the log, and the records and pages that 0.2.0 does not know
 )
 
 // Line returns the content of the file.

@@ -183,7 +183,7 @@ func (t *Txn) PeekAll(keys []Key, to []Entry) (ok bool) {
 // Upgrade makes versions of rldb that know only strings of space 0 refuse the data directory. Decide
 // must call it before the transaction stores a record of another type. For an entry of another
 // space, the engine calls it after Decide. If it fails, so does the transaction. It waits for the
-// disk, but only once in the life of a directory.
+// disk, but only once for each format of a directory.
 func (t *Txn) Upgrade() {
 	if err := t.Source.Upgrade(); err != nil {
 		t.Err, t.again = err, true

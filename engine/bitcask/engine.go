@@ -183,6 +183,12 @@ func (e *Engine) Len(slot uint16, space uint8) int64 { return e.index.Len(slot, 
 // Upgraded implements engine.Upgrader.
 func (e *Engine) Upgraded() bool { return e.format.Full() }
 
+// Advance implements engine.Advancer.
+func (e *Engine) Advance() { e.format.Advance() }
+
+// Advanced implements engine.Advancer.
+func (e *Engine) Advanced() bool { return e.format.Edits() }
+
 // UsedBytes returns the memory of the index, the marks and the tail. The cache does not count, because it
 // does not grow with the data.
 func (e *Engine) UsedBytes() int64 { return e.indexBytes() + e.ledger.pending.Load() }

@@ -155,7 +155,7 @@ func TestRefusedDirectories(t *testing.T) {
 	must(t, open(t, o).Close())
 	for text, say := range map[string]string{
 		"rldb engine=lsm format=1\n":     "data of the engine lsm, not of bitcask",
-		"rldb engine=bitcask format=3\n": "use the version that wrote it",
+		"rldb engine=bitcask format=4\n": "use the version that wrote it",
 		"":                               "no file ENGINE",
 	} {
 		fs := newMemFS()

@@ -92,6 +92,17 @@ func Upgrade(t *testing.T, open Open) {
 		e = open(t, dir)
 		want("after "+what+" and a restart", true)
 		wantValue(t, e, Key(7, "k"), "value")
+		e.(engine.Advancer).Advance()
+		if e.(engine.Advancer).Advanced() {
+			t.Errorf("after %s: Advance alone has changed the format", what)
+		}
+		_, err = Do(e, engine.Write, []engine.Key{other}, first)
+		must(t, err)
+		closeEngine(t, e)
+		e = open(t, dir)
+		if !e.(engine.Advancer).Advanced() {
+			t.Errorf("after Advance and %s: the directory has an earlier format", what)
+		}
 		closeEngine(t, e)
 	}
 }

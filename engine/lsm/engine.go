@@ -239,6 +239,12 @@ func (e *Engine) Len(slot uint16, space uint8) int64 { return e.counts.keys(slot
 // Upgraded implements engine.Upgrader.
 func (e *Engine) Upgraded() bool { return e.format.Full() }
 
+// Advance implements engine.Advancer.
+func (e *Engine) Advance() { e.format.Advance() }
+
+// Advanced implements engine.Advancer.
+func (e *Engine) Advanced() bool { return e.format.Edits() }
+
 // flushLog makes all commits as durable as the fsync setting promises.
 func (e *Engine) flushLog() error {
 	if err := e.db.LogData(nil, pebble.Sync); err != nil {

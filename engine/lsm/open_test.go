@@ -31,7 +31,7 @@ func TestSecondOpenerRefused(t *testing.T) {
 func TestForeignDirectoryRefused(t *testing.T) {
 	for line, want := range map[string]string{
 		"rldb engine=bitcask format=1": "data of the engine bitcask, not of lsm",
-		"rldb engine=lsm format=3":     "format 3 of the engine lsm",
+		"rldb engine=lsm format=4":     "format 4 of the engine lsm",
 		"something else":               "not a data directory of rldb",
 		"":                             "not a data directory of rldb",
 	} {

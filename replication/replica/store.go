@@ -103,6 +103,7 @@ type Store struct {
 	sweepOff  atomic.Bool
 	keeping   atomic.Bool // see KeepExpired
 	sealed    atomic.Bool
+	advanced  atomic.Bool   // see Advance
 	garbage   atomic.Bool   // there may be pages of removed collections
 	order     atomic.Uint64 // an order: see ordered
 	// swapping is held by Swap. Clear shares it, because it must not remove the keys that a database
@@ -159,6 +160,9 @@ func Open(o Options) *Store {
 		s.random = rand.Uint64
 	}
 	s.garbage.Store(true)
+	if !s.replicated {
+		s.Advance()
+	}
 	for i := range s.slots {
 		s.slots[i].due.Store(never)
 	}
