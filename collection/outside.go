@@ -25,8 +25,8 @@ type Stored struct {
 	Ref   uint32
 }
 
-// mostInside is the size of all pages together up to which they stay in the body, in bytes. Tests make
-// it smaller.
+// mostInside is the size of all pages together up to which they are stored in the body, in bytes. They stay there only
+// until the collection is changed again, because each change would copy all of them. Tests make it smaller.
 var mostInside = 16 << 10
 
 // Use sets where the pages of the collection are stored if it is large. Call it after the collection
@@ -58,7 +58,7 @@ func (s *pages) write() {
 			p.own = false
 			s.store.Write(s.name, p.id, p.ref, p.b)
 		}
-	case s.size() > mostInside:
+	case s.edited && len(s.bytes) > 0, s.size() > mostInside:
 		name := s.store.Name()
 		s.all(func(id uint64, b []byte) { s.store.Write(name, id, 0, b) })
 		s.name, s.entries, s.bytes = name, nil, nil
