@@ -23,13 +23,14 @@ type Call struct {
 	Keys     []int        // the index in Txn of each key of the command
 	Now      int64        // Unix ms, by the clock that decides expiry
 	Wall     time.Time
-	Mark     int    // where the reply starts
-	Woken    *Woken // nil unless the command runs again after a wait
-	Database uint8  // the one that the connection uses
-	InExec   bool   // part of an EXEC or of a script, so it cannot wait
-	InScript bool   // called by a script
-	InBatch  bool   // shares its open collections with the other commands of a batch
-	ReadsAll bool   // the user may read every key; set only for rows with Patterns
+	Mark     int     // where the reply starts
+	Woken    *Woken  // nil unless the command runs again after a wait
+	Shared   *Shared // nil unless collections stay open for the next commands
+	Database uint8   // the one that the connection uses
+	InExec   bool    // part of an EXEC or of a script, so it cannot wait
+	InScript bool    // called by a script
+	InBatch  bool    // shares its open collections with the other commands of a batch
+	ReadsAll bool    // the user may read every key; set only for rows with Patterns
 
 	// These are the results, besides the reply and the changes in Txn.
 	Failed  bool     // the reply is an error
@@ -89,9 +90,13 @@ func (c *Call) Interrupted(e any) (damaged bool) {
 	case c.Txn.Again():
 		c.W.Truncate(c.Mark)
 		c.Failed = true // so that this run does not count
+		if c.Shared != nil {
+			c.Shared.Reset()
+		}
 	case c.stopped:
-	case e == any(collection.ErrFormat), len(c.Opened) > 0 && collection.IsDamage(e):
+	case e == any(collection.ErrFormat), c.usesCollections() && collection.IsDamage(e):
 		c.FailInstead(c.Mark, ErrDamaged)
+		c.discard()
 		damaged = true
 	default:
 		panic(e)
@@ -99,6 +104,9 @@ func (c *Call) Interrupted(e any) (damaged bool) {
 	c.stopped = false
 	return damaged
 }
+
+// usesCollections reports whether the command has opened a collection, or was storing a shared one.
+func (c *Call) usesCollections() bool { return len(c.Opened) > 0 || c.Shared != nil && c.Shared.lost }
 
 // separate ends the handler of a command in a batch. The command then runs again by itself.
 func (c *Call) separate() {

@@ -23,6 +23,9 @@ type Opened struct {
 	kind  record.Type
 	Value collection.Value
 	fresh bool // it replaces what is under the key
+
+	shared bool // it stays open: see Shared
+	reused bool // an earlier command has opened it
 }
 
 func (c *Call) hash(i int) *collection.Hash {
@@ -58,13 +61,23 @@ func open[T collection.Value](c *Call, i int, kind record.Type, load func(body [
 		}
 		body, _ = c.Txn.Get(key)
 	}
+	shares := c.Shared != nil && len(body) > 0 && kind != record.Stream
+	if shares {
+		if v, ok := c.Shared.find(key, body).(T); ok {
+			c.Opened = append(c.Opened, Opened{i: i, kind: kind, Value: v, shared: true, reused: true})
+			return v
+		}
+	}
 	v, err := load(body)
 	if err != nil {
 		c.stop(ErrDamaged)
 	}
 	c.limit(v)
 	c.usePages(v)
-	c.Opened = append(c.Opened, Opened{i: i, kind: kind, Value: v})
+	c.Opened = append(c.Opened, Opened{i: i, kind: kind, Value: v, shared: shares})
+	if shares {
+		c.Shared.open = append(c.Shared.open, shared{key: key, kind: kind, value: v, body: body})
+	}
 	return v
 }
 
@@ -84,14 +97,20 @@ func (c *Call) replace(i int, kind record.Type, v collection.Value) {
 // Save stores the collections that the command has changed. It sends the event of a key that is
 // deleted.
 func (c *Call) Save() {
-	for _, o := range c.Opened {
+	for i := range c.Opened {
+		o := &c.Opened[i]
+		if o.reused {
+			continue
+		}
 		if v, ok := o.Value.(interface{ Settle() }); ok {
 			v.Settle() // finds damaged pages before anything is stored
 		}
 	}
-	for _, o := range c.Opened {
-		switch {
+	for i := range c.Opened {
+		switch o := &c.Opened[i]; {
 		case !o.fresh && !o.Value.Changed():
+		case o.shared && o.Value.Len() > 0:
+			c.Shared.open[c.Shared.index(c.Keys[o.i])].unstored = true
 		case !isMissing(o.kind, o.Value):
 			expireAt := int64(0)
 			if !o.fresh {
@@ -108,6 +127,9 @@ func (c *Call) Save() {
 			c.Del(o.i)
 			c.Notify('g', "del", o.i)
 		}
+	}
+	if c.Shared != nil {
+		c.storeOldest(maxShared)
 	}
 }
 

@@ -27,6 +27,8 @@ const (
 	Typed
 	// Batchable says that the handler is quick and uses nothing but the value of its only key, so it can run in a batch.
 	Batchable
+	// BatchableLocally is Batchable for a standalone node only. A member of version 0.2.0 would reject such a batch.
+	BatchableLocally
 	// Partial says that the handler uses only a part of the string under its only key. It changes it with edit.
 	Partial
 	// NoTouch says that the command does not count as an access to its keys.

@@ -47,11 +47,11 @@ func listElementRows() []Row {
 			Since: "2.2.0", Complexity: scan, Syntax: "key where(BEFORE|AFTER) pivot element",
 			Summary: "Inserts an element before or after the first one that equals pivot. Returns the new length, " +
 				"or -1 if there is no such element."},
-		{Name: "lrem", Arity: 4, Flags: Write, Access: "RW delete", Run: cmdLRem,
+		{Name: "lrem", Arity: 4, Flags: Write | BatchableLocally, Access: "RW delete", Run: cmdLRem,
 			Since: "1.0.0", Complexity: scan, Syntax: "key count:integer element",
 			Summary: "Removes the first count elements that equal element, the last ones if count is negative, or all " +
 				"if it is 0."},
-		{Name: "ltrim", Arity: 4, Flags: Write, Access: "RW delete", Run: cmdLTrim,
+		{Name: "ltrim", Arity: 4, Flags: Write | BatchableLocally, Access: "RW delete", Run: cmdLTrim,
 			Since: "1.0.0", Complexity: "O(N) with N removed elements.", Syntax: "key start:integer stop:integer",
 			Summary: "Removes all elements that are not between two indexes."},
 		{Name: "lpos", Arity: -3, Flags: ReadOnly, Access: "RO access", Run: cmdLPos,
