@@ -74,7 +74,7 @@ func (c *common) open(body []byte) error {
 		}
 		n := int64(binary.LittleEndian.Uint64(rest))
 		root, rest, ok = cutBytes(rest[8:], 1)
-		if !ok || n <= 0 {
+		if !ok || n < 0 || n == 0 && t.order != byKey {
 			return ErrFormat
 		}
 		if err := t.open(root); err != nil {
@@ -110,7 +110,7 @@ func (c *common) Len() int64 { return c.trees[0].n }
 // Append implements Value. The collection must not change after that.
 func (c *common) Append(b []byte) []byte {
 	from := len(b)
-	if root := &c.trees[0].root; !root.has(branches) {
+	if root := &c.trees[0].root; c.onePage() {
 		b = append(b, root.b...)
 		b[from] = b[from]&pageFlags | c.flags()
 		return b
@@ -131,13 +131,18 @@ func (c *common) Append(b []byte) []byte {
 	return c.pages.append(b)
 }
 
+// onePage reports whether the body is the root of the first tree.
+func (c *common) onePage() bool {
+	return !c.trees[0].root.has(branches) && c.trees[len(c.trees)-1].order != byKey
+}
+
 // maxSpare bounds a buffer that a collection keeps for its next use, in bytes.
 const maxSpare = 8 << 10
 
 // Body is Append without a copy if the collection is small. The result is valid until the next Reset.
 func (c *common) Body() []byte {
 	root := &c.trees[0].root
-	if !c.pages.edited || root.has(branches) {
+	if !c.pages.edited || !c.onePage() {
 		if cap(c.body) > maxSpare {
 			c.body = nil
 		}

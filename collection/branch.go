@@ -9,8 +9,8 @@ import (
 // it is not greater than the separators of all items below the child, and greater than those of all
 // items below the children before. (tree.go says what the separator of an item is.) The key of the
 // first child has no meaning. The value is the child's page number and the number of items below it,
-// 6 bytes each. A tree by hash does not have these numbers of items, so that a change of a leaf changes no
-// branch.
+// 6 bytes each. A tree by hash or by key does not have these numbers of items, so that a change of a leaf
+// changes no branch.
 
 const (
 	idSize    = 6
@@ -31,7 +31,7 @@ func (t *tree) add(x part) (child []byte) {
 	child = t.pages.mem.take(childSize)
 	putUint48(child, t.pages.add(x.b))
 	putUint48(child[idSize:], uint64(x.count))
-	if t.order == byHash {
+	if !t.counts() {
 		return child[:idSize]
 	}
 	return child
@@ -49,7 +49,7 @@ func (p *page) child(off int) (id uint64, count int64, next int) {
 // addCount adds d to the number of items below the child at an offset of a branch.
 func (t *tree) addCount(p *page, off int, d int64) {
 	t.pages.change(p)
-	if t.order == byHash {
+	if !t.counts() {
 		return
 	}
 	if !p.own {

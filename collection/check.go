@@ -28,7 +28,7 @@ func (c *common) Check(used func(page uint64)) (err error) {
 		}
 		sums[i] = k.sum
 	}
-	if c.trees[0].root.has(branches) && len(sums) > 1 && sums[0] != sums[1] {
+	if c.trees[0].root.has(branches) && len(sums) == 2 && sums[0] != sums[1] {
 		return errors.New("the members have other scores in the order of scores")
 	}
 	if used != nil {
@@ -89,7 +89,7 @@ func (c *checker) page(p *page, depth int, low, high []byte) (n int64, err error
 		if err != nil {
 			return 0, err
 		}
-		if m == 0 || m != count && c.tree.order != byHash {
+		if m == 0 || m != count && c.tree.counts() {
 			return 0, fmt.Errorf("page %d has %d items, but page %d counts %d", id, m, p.id, count)
 		}
 		n, off = n+m, next
@@ -139,7 +139,7 @@ func (c *checker) leaf(p *page, low, high []byte) error {
 	return nil
 }
 
-// separator returns the separator of an item, if that is needed. In a tree by score, it must be greater
+// separator returns the separator of an item, if that is needed. In a tree by score or by key, it must be greater
 // than the one before.
 func (c *checker) separator(key, value []byte, needed bool) (s []byte, err error) {
 	if c.tree.order == byHash {
@@ -149,15 +149,19 @@ func (c *checker) separator(key, value []byte, needed bool) (s []byte, err error
 		h := hashSeparator(c.pages.hash(key))
 		return h[:], nil
 	}
-	score := math.NaN()
-	if len(value) <= 8 {
-		score = readScore(value)
+	s = make([]byte, 0, 8+len(key))
+	if c.tree.order == byScore {
+		score := math.NaN()
+		if len(value) <= 8 {
+			score = readScore(value)
+		}
+		if score != score {
+			return nil, fmt.Errorf("%.80q has no valid score", key)
+		}
+		s = appendSortable(s, score)
 	}
-	if score != score {
-		return nil, fmt.Errorf("%.80q has no valid score", key)
-	}
-	s = append(appendSortable(make([]byte, 0, 8+len(key)), score), key...)
-	if len(c.last) > 0 && bytes.Compare(c.last, s) >= 0 {
+	s = append(s, key...)
+	if c.last != nil && bytes.Compare(c.last, s) >= 0 {
 		return nil, fmt.Errorf("%.80q comes after a greater member", key)
 	}
 	c.last = s

@@ -15,6 +15,7 @@ import (
 //	byHash      the hash of the key. The items of a leaf are in no order, so a small hash or set
 //	            keeps the order of insertion
 //	byScore     the score, then the key
+//	byKey       the key. Such a tree may be empty
 type tree struct {
 	order order
 	flags byte // of the leaves: hasValues, integers
@@ -32,7 +33,11 @@ const (
 	byPosition order = iota
 	byHash
 	byScore
+	byKey
 )
+
+// counts reports whether the branches have the number of items below each child.
+func (t *tree) counts() bool { return t.order == byPosition || t.order == byScore }
 
 // place is a place in a tree: an item, or the end of a leaf.
 type place struct {
@@ -60,7 +65,7 @@ func (t *tree) reset(pages *pages) {
 // open sets the root. If that is not the only page, the caller sets the number of items.
 func (t *tree) open(root []byte) error {
 	t.root.b = root
-	if !t.root.checkHead(t.flags) || t.root.len() == 0 {
+	if !t.root.checkHead(t.flags) || t.root.len() == 0 && (t.order != byKey || t.root.has(branches)) {
 		return ErrFormat
 	}
 	t.n = int64(t.root.len())
@@ -88,7 +93,7 @@ func (t *tree) child(branch *page, off, depth int) *page {
 	id, n, _ := branch.child(off)
 	p := t.pages.load(id)
 	if !p.dirty && !p.checkHead(t.flags) || depth > maxDepth || p.len() == 0 ||
-		t.order != byHash && !p.has(branches) && int64(p.len()) != n {
+		t.counts() && !p.has(branches) && int64(p.len()) != n {
 		panic(ErrFormat)
 	}
 	return p
@@ -254,7 +259,7 @@ func (t *tree) remove(n int64) (removed int64) {
 func (t *tree) count(d int64) {
 	t.n += d
 	t.pages.change(t.at.leaf)
-	if d == 0 || t.order == byHash {
+	if d == 0 || !t.counts() {
 		return
 	}
 	for _, s := range t.at.path {

@@ -33,7 +33,7 @@ func (t *tree) limit(p *page) int {
 	switch {
 	case p.has(branches):
 		return t.branchLimit()
-	case p == &t.root || t.order == byPosition:
+	case p == &t.root && t.order != byKey, t.order == byPosition:
 		return sizes.only
 	}
 	return sizes.leaf
@@ -177,7 +177,7 @@ func (x *part) fill(mem *arena, flags byte, items []item) {
 // stay together.
 func (t *tree) separator(flags byte, a, b *item) (s []byte, ok bool) {
 	switch {
-	case flags&branches != 0:
+	case flags&branches != 0, t.order == byKey:
 		return b.key, true
 	case t.order == byHash:
 		s := hashSeparator(b.hash)
