@@ -57,7 +57,7 @@ install_missing() {
 # These packages do not wait for real time, so their tests can run beside the integration tests, which mostly wait.
 simulated='./engine/memory ./replication/coordinator ./replication/repair ./replication/replica'
 # These run one goroutine at a time, so the race detector only makes them slow. Only a soak uses it for them.
-pure='./collection ./command/internal/datatype ./eviction ./glob ./integration/run ./lua/... ./membership/change
+pure='./collection ./command/internal/datatype ./engine/delta ./eviction ./glob ./integration/run ./lua/... ./membership/change
   ./rdb ./record ./replication/quorum ./replication/slotlog ./ring ./textfile'
 sequential="$pure ./sim"
 

@@ -84,8 +84,9 @@ var layers = map[string]struct{ may, why string }{
 		"membership must not know keys, commands or peer frames"},
 	"engine":        {"", "engines must not know what entries mean"},
 	"engine/memory": {"engine prefetch", "engines must not know what entries mean"},
-	"engine/lsm":    {"engine", "engines must not know what entries mean"},
-	"engine/bitcask": {`engine engine/memory uring`,
+	"engine/delta":  {"engine", "differences do not depend on what the bytes mean"},
+	"engine/lsm":    {"engine engine/delta engine/memory", "engines must not know what entries mean"},
+	"engine/bitcask": {`engine engine/delta engine/memory uring`,
 		"engines must not know what entries mean; bitcask's index is a memory engine of places"},
 	"engine/enginetest": {"engine", "engines must not know what entries mean"},
 	"sim": {`clock collection engine membership membership/change record replication replication/coordinator replication/exact
