@@ -1,8 +1,9 @@
 package command
 
 import (
-	"fmt"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rldb/rldb/metrics"
@@ -58,14 +59,6 @@ func (w *infoWriter) bytes(name string, n int64) {
 	w.Field(name+"_human", humanBytes(n))
 }
 
-// lines writes constant lines.
-func (w *infoWriter) lines(text string) {
-	for line := range strings.FieldsSeq(text) {
-		name, value, _ := strings.Cut(line, ":")
-		w.Field(name, value)
-	}
-}
-
 // Metrics reports all figures to Prometheus.
 func (s *Server) Metrics(r *metrics.Report) {
 	w := infoWriter{Report: r, srv: s, now: time.Now(), view: s.topology.Load()}
@@ -74,6 +67,8 @@ func (s *Server) Metrics(r *metrics.Report) {
 	}
 }
 
+var infoReports = sync.Pool{New: func() any { return new(metrics.Report) }}
+
 func cmdInfo(c *call) {
 	asked := map[string]bool{}
 	for _, a := range c.Args[1:] {
@@ -81,7 +76,9 @@ func cmdInfo(c *call) {
 	}
 	everything := asked["all"] || asked["everything"]
 	usual := asked["default"] || len(c.Args) == 1
-	w := infoWriter{Report: new(metrics.Report), srv: c.srv, now: time.Now(), view: c.view}
+	w := infoWriter{Report: infoReports.Get().(*metrics.Report), srv: c.srv, now: time.Now(), view: c.view}
+	defer infoReports.Put(w.Report)
+	w.Reset()
 	if c.view != nil {
 		w.mine = c.view.mine
 	}
@@ -98,14 +95,17 @@ func cmdInfo(c *call) {
 // humanBytes formats a size as Redis does: 512B, 1.50K, 23.54G.
 func humanBytes(n int64) string {
 	if n < 1024 {
-		return fmt.Sprintf("%dB", n)
+		return strconv.FormatInt(n, 10) + "B"
 	}
 	f, units := float64(n)/1024, "KMGTP"
 	for ; f >= 1024 && len(units) > 1; units = units[1:] {
 		f /= 1024
 	}
-	return fmt.Sprintf("%.2f%c", f, units[0])
+	return hundredths(f) + units[:1]
 }
+
+// hundredths formats a number with two decimals.
+func hundredths(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) }
 
 // setting returns the value of a setting, or otherwise if the setting does not exist.
 func (s *Server) setting(name, otherwise string) string {

@@ -22,7 +22,6 @@ import (
 func (w *infoWriter) server() {
 	s := w.srv
 	up := w.now.Sub(s.started)
-	exe, _ := os.Executable()
 	w.Metric("rldb_build_info", "Always 1; the labels say what runs.", 1, "version", s.opt.Version,
 		"redis_version", s.Settings().RedisVersion, "engine", s.opt.Engine, "go_version", runtime.Version(),
 		"commit", s.opt.Commit)
@@ -38,9 +37,9 @@ func (w *infoWriter) server() {
 	w.Field("arch_bits", 32<<(^uint(0)>>63))
 	w.Field("monotonic_clock", "Go runtime")
 	w.Field("multiplexing_api", multiplexing)
-	w.lines("atomicvar_api:go-sync-atomic gcc_version:0.0.0")
+	w.Constants("atomicvar_api:go-sync-atomic gcc_version:0.0.0")
 	w.Field("go_version", runtime.Version())
-	w.Field("process_id", os.Getpid())
+	w.Field("process_id", processID)
 	w.Field("process_supervised", "no")
 	w.Field("run_id", s.runID)
 	w.Field("tcp_port", s.opt.Port())
@@ -49,9 +48,9 @@ func (w *infoWriter) server() {
 	w.Field("uptime_in_seconds", int64(up/time.Second))
 	w.Metric("rldb_uptime_seconds", "Time since the node was started.", up)
 	w.Field("uptime_in_days", int64(up/(24*time.Hour)))
-	w.lines("hz:10 configured_hz:10")
+	w.Constants("hz:10 configured_hz:10")
 	w.Field("lru_clock", w.now.Unix()&(1<<24-1))
-	w.Field("executable", exe)
+	w.Field("executable", executable())
 	w.Field("config_file", s.opt.File)
 	threads := 0
 	if s.front.Serving() > 1 {
@@ -60,6 +59,14 @@ func (w *infoWriter) server() {
 	w.Field("io_threads_active", threads)
 	w.listeners()
 }
+
+// executable is the path of the program, or "" if it is unknown.
+var executable = sync.OnceValue(func() string {
+	path, _ := os.Executable()
+	return path
+})
+
+var processID = os.Getpid()
 
 // buildID is a hash of what the binary says about its sources and its compiler.
 var buildID = sync.OnceValue(func() string {
@@ -133,12 +140,12 @@ func (w *infoWriter) scripts() {
 	all := &w.srv.admin.scripts
 	scripts, size := all.counts()
 	libraries, functions, code := all.libraries.counts()
-	w.lines("used_memory_lua:0 used_memory_vm_eval:0 used_memory_lua_human:0B")
+	w.Constants("used_memory_lua:0 used_memory_vm_eval:0 used_memory_lua_human:0B")
 	w.Field("used_memory_scripts_eval", size)
 	w.Field("number_of_cached_scripts", scripts)
 	w.Field("number_of_functions", functions)
 	w.Field("number_of_libraries", libraries)
-	w.lines("used_memory_vm_functions:0 used_memory_vm_total:0 used_memory_vm_total_human:0B")
+	w.Constants("used_memory_vm_functions:0 used_memory_vm_total:0 used_memory_vm_total_human:0B")
 	w.Field("used_memory_functions", code)
 	w.bytes("used_memory_scripts", int64(size+code))
 }
@@ -174,13 +181,15 @@ func (w *infoWriter) memory() {
 	w.overhead("rss_overhead", m.rss, m.mapped)
 	w.overhead("mem_fragmentation", m.rss, m.used)
 	w.Field("mem_not_counted_for_evict", s.notCounted())
-	w.lines("mem_replication_backlog:0 mem_total_replication_buffers:0 " +
+	w.Constants("mem_replication_backlog:0 mem_total_replication_buffers:0 " +
 		"mem_clients_slaves:0")
 	w.Both("mem_clients_normal", m.clients, "rldb_client_memory_bytes", "Memory of clients' buffers.")
 	w.Field("mem_cluster_links", s.linkMemory())
-	w.lines("mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +
+	w.Constants("mem_aof_buffer:0 mem_allocator:go active_defrag_running:0 " +
 		"lazyfree_pending_objects:0 lazyfreed_objects:0")
-	w.Metric("rldb_keys", "Keys that are stored.", w.srv.store.Keys()+w.srv.store.Dead())
+	if w.IsPage() {
+		w.Metric("rldb_keys", "Keys that are stored.", s.store.Keys()+s.store.Dead())
+	}
 	w.Metric("rldb_engine_live_bytes", "Keys and values with what belongs to them.", m.engine.LiveBytes)
 	w.Metric("rldb_engine_used_bytes", "Memory that the engine takes.", m.engine.UsedBytes)
 	w.Metric("rldb_engine_disk_bytes", "Disk space that the engine takes.", m.engine.DiskBytes)
@@ -191,7 +200,7 @@ func (w *infoWriter) memory() {
 
 // overhead writes by how much a size exceeds another one, as a ratio and in bytes.
 func (w *infoWriter) overhead(name string, size, base int64) {
-	w.Field(name+"_ratio", fmt.Sprintf("%.2f", float64(size)/float64(max(base, 1))))
+	w.Field(name+"_ratio", hundredths(float64(size)/float64(max(base, 1))))
 	w.Field(name+"_bytes", size-base)
 }
 
@@ -214,23 +223,24 @@ func (w *infoWriter) engineStats(of engine.Stats) {
 }
 
 func (w *infoWriter) replication() {
-	w.lines("role:master connected_slaves:0 master_failover_state:no-failover")
+	w.Constants("role:master connected_slaves:0 master_failover_state:no-failover")
 	w.Field("master_replid", w.srv.admin.replID)
-	w.lines("master_replid2:0000000000000000000000000000000000000000 master_repl_offset:0 second_repl_offset:-1 " +
+	w.Constants("master_replid2:0000000000000000000000000000000000000000 master_repl_offset:0 second_repl_offset:-1 " +
 		"repl_backlog_active:0 repl_backlog_size:1048576 repl_backlog_first_byte_offset:0 repl_backlog_histlen:0")
 }
 
 func (w *infoWriter) cpu() {
 	user, system := cpuTime()
-	w.Field("used_cpu_sys", fmt.Sprintf("%.6f", system.Seconds()))
-	w.Field("used_cpu_user", fmt.Sprintf("%.6f", user.Seconds()))
+	userText, systemText := fmt.Sprintf("%.6f", user.Seconds()), fmt.Sprintf("%.6f", system.Seconds())
+	w.Field("used_cpu_sys", systemText)
+	w.Field("used_cpu_user", userText)
 	w.Metric("rldb_process_cpu_seconds_total", "CPU time of the process.", user, "mode", "user")
 	w.Metric("rldb_process_cpu_seconds_total", "CPU time of the process.", system, "mode", "system")
 	w.Metric("rldb_goroutines", "Goroutines that exist.", runtime.NumGoroutine())
-	w.lines("used_cpu_sys_children:0.000000 used_cpu_user_children:0.000000")
+	w.Constants("used_cpu_sys_children:0.000000 used_cpu_user_children:0.000000")
 	// Any thread may run commands, so the whole process stands for Redis's main thread.
-	w.Field("used_cpu_sys_main_thread", fmt.Sprintf("%.6f", system.Seconds()))
-	w.Field("used_cpu_user_main_thread", fmt.Sprintf("%.6f", user.Seconds()))
+	w.Field("used_cpu_sys_main_thread", systemText)
+	w.Field("used_cpu_user_main_thread", userText)
 }
 
 func (w *infoWriter) keyspace() {
@@ -255,18 +265,19 @@ func (w *infoWriter) shows(slot uint16) bool {
 func (w *infoWriter) database(d uint8, of *replica.SlotSet) (expiring int64) {
 	store := w.srv.store
 	keys := store.KeysIn(of)
+	if keys == 0 {
+		return 0
+	}
 	expiring, sum := store.Expiring(of)
 	var ttl int64
 	if expiring > 0 {
 		// The sum is modulo 2^64. The difference is small enough to be correct again.
 		ttl = max(0, (sum-expiring*store.Now(w.now))/expiring)
 	}
-	if keys > 0 {
-		w.Field(fmt.Sprint("db", d), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, ttl))
-	}
+	w.Field(fmt.Sprint("db", d), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, ttl))
 	return expiring
 }
 
 func percent(part, whole int64) string {
-	return fmt.Sprintf("%.2f%%", 100*float64(part)/float64(max(whole, 1)))
+	return hundredths(100*float64(part)/float64(max(whole, 1))) + "%"
 }

@@ -16,7 +16,7 @@ import (
 // without knowing which of the two it is. Values are numbers, bools (as 0 and 1), or durations; INFO
 // also has texts.
 type Report struct {
-	info     strings.Builder
+	info     []byte
 	families map[string]*strings.Builder // the lines of each metric, by its name; nil: this is INFO
 }
 
@@ -33,17 +33,20 @@ func (r *Report) Page() string {
 }
 
 // Info returns the text of INFO.
-func (r *Report) Info() string { return r.info.String() }
+func (r *Report) Info() string { return string(r.info) }
+
+// Reset removes the text of INFO, and keeps its memory for the next one.
+func (r *Report) Reset() { r.info = r.info[:0] }
 
 // IsPage reports whether the Report is for Prometheus.
 func (r *Report) IsPage() bool { return r.families != nil }
 
 // Section begins a section of INFO.
 func (r *Report) Section(title string) {
-	if r.info.Len() > 0 {
-		r.info.WriteString("\r\n")
+	if len(r.info) > 0 {
+		r.info = append(r.info, "\r\n"...)
 	}
-	r.info.WriteString("# " + title + "\r\n")
+	r.info = append(r.info, "# "+title+"\r\n"...)
 }
 
 // Field reports a figure that only INFO shows. Lines end in CR LF, because redis-cli --stat and other
@@ -52,15 +55,45 @@ func (r *Report) Field(name string, value any) {
 	if r.IsPage() {
 		return
 	}
-	if is, ok := value.(bool); ok {
-		value = number(is)
+	r.info = append(r.info, name...)
+	r.info = append(r.info, ':')
+	r.info = appendValue(r.info, value)
+	r.info = append(r.info, "\r\n"...)
+}
+
+// appendValue appends the value of a field.
+func appendValue(b []byte, value any) []byte {
+	switch v := value.(type) {
+	case int:
+		return strconv.AppendInt(b, int64(v), 10)
+	case int64:
+		return strconv.AppendInt(b, v, 10)
+	case bool:
+		return strconv.AppendInt(b, int64(number(v)), 10)
+	case string:
+		return append(b, oneLine.Replace(v)...)
 	}
-	r.info.WriteString(name + ":" + oneLine.Replace(fmt.Sprint(value)) + "\r\n")
+	return append(b, oneLine.Replace(fmt.Sprint(value))...)
+}
+
+// Constants reports fields that only INFO shows, and that never change. text has them as name:value, with one space
+// between two of them.
+func (r *Report) Constants(text string) {
+	if r.IsPage() {
+		return
+	}
+	for field := range strings.SplitSeq(text, " ") {
+		r.info = append(r.info, field...)
+		r.info = append(r.info, "\r\n"...)
+	}
 }
 
 // Metric reports a figure that only Prometheus gets. A name that ends in _total is a counter, which
 // grows, and any other is a gauge. labels are names and values in turn.
 func (r *Report) Metric(name, help string, value any, labels ...string) {
+	if !r.IsPage() {
+		return
+	}
 	kind := "gauge"
 	if strings.HasSuffix(name, "_total") {
 		kind = "counter"
@@ -110,9 +143,6 @@ var (
 
 // sample adds a line to the lines of a metric, which begin with its help and type.
 func (r *Report) sample(name, kind, help, suffix string, value float64, labels []string) {
-	if !r.IsPage() {
-		return
-	}
 	f := r.families[name]
 	if f == nil {
 		f = new(strings.Builder)
