@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"unsafe"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -60,7 +61,8 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 			continue
 		}
 		name, last := args[r.first], &a.hints[max(i-1, 0)].key
-		h.mode, h.batchable, h.repeats = r.mode(args), r.has(batchable), last.Name != nil && bytes.Equal(name, last.Name)
+		h.mode, h.repeats = r.mode(args), last.Name != nil && bytes.Equal(name, last.Name)
+		h.batchable = r.has(batchable) || r.has(datatype.BatchableLocally) && w.srv.coordinator == nil
 		if h.repeats {
 			h.key.Slot = last.Slot
 			h.key.Space = last.Space

@@ -113,9 +113,8 @@ func (a *ahead) sameKey() int {
 	for i := a.next + 1; i < len(a.hints); i++ {
 		h := &a.hints[i]
 		words += len(a.cmds[i])
-		// Handlers of strings do not see collections that are open.
-		if !h.repeats || !h.batchable || h.mode != first.mode || h.row.has(typed) != first.row.has(typed) ||
-			h.row.has(denyoom) && !first.row.has(denyoom) || words > maxBatchWords {
+		if !h.repeats || !h.batchable || h.mode != first.mode || h.row.has(denyoom) && !first.row.has(denyoom) ||
+			words > maxBatchWords {
 			return i - a.next
 		}
 	}
@@ -148,6 +147,10 @@ func (j *localBatch) handle() {
 	defer c.recover()
 	for i := range j.cmds {
 		c.row, c.Args, c.Mark = j.hints[i].row, j.cmds[i], c.W.Len()
+		if len(c.Opened) > 0 && !c.row.has(typed) { // other handlers do not see collections that are open
+			c.Save()
+			c.Opened = c.Opened[:0]
+		}
 		if i%prefetchKeys == 1 && len(c.Opened) > 0 {
 			j.expect(c.Opened[0], i)
 		}

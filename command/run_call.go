@@ -58,6 +58,9 @@ func (c *call) runHandler() {
 func (c *call) handle() {
 	c.Mark, c.Failed = c.W.Len(), false
 	defer c.recover()
+	if c.Shared != nil {
+		c.unshare()
+	}
 	c.row.run(c)
 }
 

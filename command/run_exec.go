@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
@@ -68,6 +69,7 @@ type exec struct {
 	body    int      // where its replies start, after the header of the array
 	results []result // of its commands on keys
 	events  events
+	shared  datatype.Shared
 
 	panicked error // one of its commands has panicked, so the segment has changed nothing
 
@@ -229,6 +231,8 @@ func (x *exec) Decide(t *replica.Txn) {
 	w := x.call.W
 	w.Truncate(x.from)
 	x.results, x.panicked = x.results[:0], nil
+	x.shared.Reset()
+	x.call.Shared = &x.shared
 	x.call.beginEvents(t)
 	defer x.call.orderEvents(t)
 	if !x.begun {
@@ -260,6 +264,7 @@ func (x *exec) Decide(t *replica.Txn) {
 		x.results = append(x.results, result{w.Len(), now.Sub(last), c.Failed, c.hits, c.misses, c.called})
 		last = now
 	}
+	x.storeShared()
 }
 
 // Done implements replica.Step. It may run on any goroutine.

@@ -44,6 +44,7 @@ type interpreter struct {
 	run     lua.Run
 	outer   *call // the command that runs the script
 	call    call  // the command that the script calls
+	shared  datatype.Shared
 	replies [2]*resp.Writer
 	wrote   atomic.Bool
 	tracked bool // its declared keys are remembered
@@ -98,7 +99,11 @@ func (c *call) runScript(s *script, n int) {
 		}
 	}
 	err := x.execute(!c.MayLeave())
-	if len(x.messages) > 0 && !x.state.Ended() {
+	if !x.state.Ended() {
+		err = x.storeShared(err)
+	}
+	x.shared.Reset()
+	if len(x.messages) > 0 && !x.state.Ended() && err != errAgain && err != errChangesLost {
 		x.publish()
 	}
 	c.finishScript(s, err, mark)

@@ -18,7 +18,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 	keys, pos := c.Keys[:0], c.pos[:0]
 	*c = call{
 		Call: datatype.Call{W: w, Args: words, Env: outer.Env, Txn: outer.Txn, Keys: keys, Now: outer.Now, Wall: outer.Wall,
-			Database: x.database, InExec: true, InScript: true},
+			Database: x.database, InExec: true, InScript: true, Shared: &x.shared},
 		s: outer.s, cl: outer.cl, wk: outer.wk, srv: outer.srv, view: outer.view, pos: pos, tracks: outer.tracks,
 	}
 	c.collectEvents(outer.events)
@@ -151,6 +151,8 @@ func (x *interpreter) decide() error {
 		return errPanicked
 	case c.Txn.NeedsLog(), !c.Txn.Replicated() && c.Txn.Again():
 		return errAgain
+	case x.shared.Lost():
+		return errChangesLost
 	case isLeaving(c.Txn): // the command is too large for the time with locks
 		return errLeaving
 	}
