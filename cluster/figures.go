@@ -77,6 +77,7 @@ func reportReplication(r *metrics.Report, s replication.Status, siblings int64, 
 // reportLogs reports what the node does for exact commands.
 func reportLogs(r *metrics.Report, c exact.Counters) {
 	r.Gauge("rldb_logs_on", c.On, "1 once exact commands use the logs of the slots.")
+	r.Gauge("rldb_formats_advanced", c.Advanced, "1 once this node uses the formats that version 0.2.0 cannot read.")
 	r.Counter("rldb_log_commands", c.Commands, "Commands that this node has run as the leader of a slot.")
 	r.Counter("rldb_log_forwarded", c.Forwarded, "Commands that another node has run for this one.")
 	r.Counter("rldb_log_elections", c.Elections, "Times that this node has become the leader of a slot.")

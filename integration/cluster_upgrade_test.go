@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -76,7 +77,8 @@ func TestRollingUpgrade(t *testing.T) {
 }
 
 // TestRollingUpgradeWithLogs replaces the nodes of version 0.2.0 under load, and lets one of them go back. Each has
-// missed writes when it returns, so old and new nodes make copies for each other.
+// missed writes when it returns, so old and new nodes make copies for each other. After the last upgrade the cluster uses
+// the new formats, and refuses 0.2.0.
 func TestRollingUpgradeWithLogs(t *testing.T) {
 	old, current := releasedBinary(t, "86c9542"), nodeBinary(t, true)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", flags: forwarding, prepare: func(c *testCluster) {
@@ -85,16 +87,25 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 		}
 	}})
 	data := dataSet{database: 2, pairs: 400, size: 2000}
+	earlier := t.TempDir() // a directory of version 0.2.0
 	l := startExactLoad(t, c.nodes)
 	for _, step := range []struct {
 		node int
 		path string
 	}{{0, current}, {1, current}, {0, old}, {2, current}, {0, current}} {
 		n := c.nodes[step.node]
+		for _, n := range c.nodes {
+			if n.infoField("rldb_formats_advanced") == "1" {
+				t.Fatalf("%s uses the new formats while a member runs 0.2.0", n.name)
+			}
+		}
 		l.phase.Add(1)
 		l.waitAcked(t, 200)
 		l.use(c.without(n))
 		n.kill()
+		if n == c.nodes[2] {
+			must(t, os.CopyFS(earlier, os.DirFS(n.dir)))
+		}
 		data.size++
 		data.write(c.without(n)[0])
 		n.path = step.path
@@ -107,4 +118,48 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 	l.end()
 	l.check(t, c.nodes[0])
 	c.nodes[0].await("safe-to-stop")
+	c.waitAdvanced()
+
+	last := c.nodes[2]
+	last.stop()
+	refused := exec.Command(old, "--port", strconv.Itoa(last.port), "--cluster", "--dir", last.dir)
+	refused.Env = []string{} // it rejects the variables of the tests
+	out, err := refused.CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "format 3") {
+		t.Errorf("version 0.2.0 opens a directory with the new formats: %v: %s", err, out)
+	}
+	last.dir, last.path = earlier, old
+	last.start()
+	c.nodes[0].waitLogged("a member runs version 0.2.0")
+	eventually(t, agreeTimeout, "the node of version 0.2.0 tells its clients what to do", func() error {
+		for i := range 20 { // it would lead some of these
+			f, err := last.do("INCR", strconv.Itoa(i))
+			if err == nil && !f.isError() {
+				t.Fatalf("the node of version 0.2.0 has answered %q", f.raw)
+			}
+			if strings.Contains(string(f.raw), "upgrade it") {
+				return nil
+			}
+		}
+		return errors.New("it does not")
+	})
+	data.verify(c.nodes[0])
+	last.stop()
+	last.path = current
+	last.start()
+	c.waitHealthy(c.nodes...)
+	c.waitAdvanced()
+	data.verify(last)
+}
+
+// waitAdvanced waits until all nodes use the formats that version 0.2.0 cannot read.
+func (c *testCluster) waitAdvanced() {
+	eventually(c.t, agreeTimeout, "all nodes use the new formats", func() error {
+		for _, n := range c.nodes {
+			if n.infoField("rldb_formats_advanced") != "1" {
+				return fmt.Errorf("%s does not", n.name)
+			}
+		}
+		return nil
+	})
 }

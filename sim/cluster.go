@@ -31,6 +31,7 @@ type Options struct {
 	Long      bool          // the coordinator does not use its quick ways
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
+	Older     int           // so many nodes run version 0.2.0 until their first restart
 	Schedule  *Schedule     // if not nil, it takes the place of the clients and of the faults above
 	Finale    Finale        // what an operator does after the checks, before they are repeated
 	MostSpent int           // number of entries in a version vector that no value needs and that are kept
@@ -206,6 +207,7 @@ func newCluster(o *Options, t *trace) *cluster {
 	for i := range all {
 		n := &node{w: w, net: c.net, o: o, number: i, disk: newDisk(), history: c.history, powered: true}
 		n.in, n.peer = i < o.Nodes, fmt.Sprint("host", i)
+		n.older = i < o.Older
 		n.skew = w.between(-50*time.Millisecond, 50*time.Millisecond)
 		if w.one(3) {
 			n.skew = w.between(-3*time.Hour, 3*time.Hour)

@@ -111,6 +111,8 @@ func (h *harm) one() {
 	n := h.c.nodes[w.chance.IntN(len(h.c.nodes))]
 	d := w.between(50*time.Millisecond, 3*time.Second)
 	switch k := w.chance.IntN(20); {
+	case n.running() && n.process.older && k < 15: // an upgrade
+		h.kill(n, d/4)
 	case h.c.o.Wipes && w.one(3):
 		h.wipe(n, d)
 	case h.c.o.Copies && w.one(3):

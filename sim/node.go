@@ -28,6 +28,7 @@ type node struct {
 	powered bool // the machine runs, so it resets connections to processes that have ended
 	boot    int  // number of power losses
 	slow    bool
+	older   bool          // its next process runs version 0.2.0
 	lag     int           // it hears only one in so many news of the ring; 0: all
 	skew    time.Duration // of its wall clock
 	saved   *clock.Saved  // the time of its last process, as saved on the disk
@@ -44,6 +45,7 @@ type process struct {
 	node    *node
 	number  uint64 // unique in the cluster
 	alive   bool
+	older   bool     // it runs version 0.2.0: see versions.go
 	stopped bool     // by SIGSTOP
 	held    []func() // what must happen when it continues
 	atOnce  bool     // the disk answers immediately, because the caller cannot wait for events
@@ -81,6 +83,7 @@ func (n *node) start() {
 	w.order++
 	p := &process{node: n, number: w.order, alive: true}
 	n.process, n.powered = p, true
+	n.chooseVersion(p)
 	w.tell("n%d starts: %d keys", n.number, n.disk.keys)
 	log := slog.New(&logs{w: w, name: fmt.Sprintf("n%d", n.number)})
 	p.tasks = p.newTasks()
@@ -282,6 +285,10 @@ func (p *process) NotSent(err error) bool { return err == errUnsent }
 
 // Start implements replication.Transport.
 func (p *process) Start(to ring.ID, since time.Duration, request []byte, done func([]byte, error)) {
+	if err := p.lacks(request); err != nil {
+		done(nil, err)
+		return
+	}
 	if l := p.linkTo(to); l != nil {
 		l.start(since, request, p.node.o.Bugs.answers(request, done))
 		return
@@ -318,6 +325,10 @@ func (p *process) receive(m message) {
 	case ping:
 		reply(pong, m.id, p.time.reading())
 	case call:
+		if err := p.lacks(m.data); err != nil {
+			reply(failure, m.id, []byte(err.Error()))
+			return
+		}
 		p.replication.Handle(p.node.net.nodes[m.from].id, m.since, slices.Clone(m.data), func(data []byte, err error) {
 			if err != nil {
 				reply(failure, m.id, []byte(err.Error()))

@@ -22,6 +22,7 @@ type stage struct {
 type layout struct {
 	nodes, n, r, w int
 	sloppy         bool
+	older          int // see Options.Older
 }
 
 // onStage plays a script. Afterwards the faults end, and the cluster must come to rest.
@@ -34,7 +35,7 @@ func onStage(t *testing.T, l layout, play func(stage)) {
 		play(s)
 	}
 	o := OptionsOfASchedule(0, l.n, Schedule{script: script}, l.sloppy, false)
-	o.Nodes = l.nodes
+	o.Nodes, o.Older = l.nodes, l.older
 	if l.r != 0 {
 		o.R, o.W = l.r, l.w
 	}

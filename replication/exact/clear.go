@@ -29,7 +29,7 @@ func (l *Log) Discover(slots []uint16) error {
 	calls := task.NewCalls[*report](t)
 	for _, id := range v.Members {
 		if id != v.Self && l.up(v, id) {
-			calls.Start(func(done func(*report)) { l.askSurvey(v, own, id, done) })
+			calls.Start(func(done func(*report)) { l.askSurvey(v, own, id, versionAdvanced, done) })
 		}
 	}
 	var missed []uint16

@@ -37,8 +37,9 @@ type item struct {
 	pos     engine.Position
 }
 
-// follow carries out requests, each of which acquires its slot. It answers when all of them are durable.
-func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
+// follow carries out requests, each of which acquires its slot. It answers when all of them are durable. They all fail
+// unless readable is set.
+func (l *Log) follow(r *slotlog.Reader, readable bool, answer func([]byte, error)) {
 	d, _ := deliveries.Get().(*delivery)
 	if d == nil {
 		d = new(delivery)
@@ -57,7 +58,7 @@ func (l *Log) follow(r *slotlog.Reader, answer func([]byte, error)) {
 		return
 	}
 	d.left.Store(int32(len(d.items)) + 1)
-	if l.usable() {
+	if l.usable() && readable {
 		l.o.Store.Clock().Observe(latest)
 		for some := range slices.Chunk(d.items, prefetch.Items) {
 			d.start(some)

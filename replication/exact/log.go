@@ -123,6 +123,9 @@ type Log struct {
 	agreed atomic.Bool // all members want that for strings, too
 	old    atomic.Pointer[[]ring.ID]
 
+	wantsAdvance atomic.Bool // all members know the new formats: see advance.go
+	advanced     atomic.Bool // this node uses them; it changes under mu
+
 	ticks         atomic.Int64
 	tentativeFrom atomic.Int64 // the tick from which writes may be tentative again
 	open          atomic.Int64 // jobs
@@ -146,6 +149,7 @@ type Log struct {
 
 	mu      sync.Mutex // guards the fields below
 	stages  map[ring.ID]stage
+	older   map[ring.ID]bool   // the members that run version 0.2.0
 	lives   map[ring.ID]uint64 // of the other members
 	breaks  map[ring.ID]uint64 // see contact
 	batches map[batchID]*Batch
@@ -165,7 +169,7 @@ func New(o Options) *Log {
 	l := &Log{
 		o: o, logged: o.Store.OpenLogged(o.ClaimLife),
 		stages: map[ring.ID]stage{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
-		breaks: map[ring.ID]uint64{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
+		breaks: map[ring.ID]uint64{}, older: map[ring.ID]bool{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.batchID.Store(o.Random() >> 8)
@@ -394,7 +398,7 @@ func (l *Log) tickLoop() {
 		if now := l.o.Tasks.Now(); now-last >= l.tick() {
 			last = now
 			l.ticks.Add(1)
-			if l.o.Needed && !l.On() {
+			if l.o.Needed && !l.On() || l.advancing() {
 				l.agree() // it depends on which members answer
 			}
 			if l.validStanding() == nil {
@@ -434,6 +438,7 @@ type counts struct {
 // Counters are totals since the start, and current values.
 type Counters struct {
 	On          bool  // the logs are in use
+	Advanced    bool  // so are the formats that version 0.2.0 does not know
 	Commands    int64 // that this node has run as a leader
 	Forwarded   int64 // commands that it has sent to a leader
 	Elections   int64 // terms that it has won
@@ -454,5 +459,6 @@ func (l *Log) Counters() Counters {
 		On: l.On(), Commands: c.commands.Load(), Forwarded: c.forwarded.Load(), Elections: c.elections.Load(),
 		Moved: c.moved.Load(), Reruns: c.reruns.Load(), InDoubt: c.inDoubt.Load(), NoMajority: c.noMajority.Load(),
 		Copies: c.copies.Load(), CopiedBytes: c.copiedBytes.Load(), Claims: l.logged.Claims(), Open: l.open.Load(),
+		Advanced: l.advanced.Load(),
 	}
 }

@@ -19,6 +19,8 @@ const (
 	kindSurvey // see survey.go
 
 	version = 4
+	// versionAdvanced is that of requests that may have new formats, and of surveys: see advance.go. Answers never have it.
+	versionAdvanced = 5
 )
 
 // Handles reports whether a message between members is one for Handle.
@@ -30,22 +32,31 @@ func HasRequests(message []byte) bool { return len(message) > 0 && message[0] ==
 // Forwards reports whether a message has jobs, which must not arrive twice.
 func Forwards(message []byte) bool { return len(message) > 0 && message[0] == kindRun }
 
+// IsAdvanced reports whether a message between members is one for Handle that version 0.2.0 rejects.
+func IsAdvanced(message []byte) bool {
+	return len(message) > 1 && Handles(message) && message[1] == versionAdvanced
+}
+
 // Handle answers a message of another member. It does not wait. answer is called once, from any goroutine.
 func (l *Log) Handle(from ring.ID, message []byte, answer func([]byte, error)) {
-	if len(message) < 2 || message[1] != version {
+	if len(message) < 2 || message[1] != version && message[1] != versionAdvanced {
 		answer(nil, slotlog.ErrFormat)
 		return
 	}
 	switch r := slotlog.NewReader(message[2:]); message[0] {
 	case kindRequests:
-		l.follow(&r, answer)
+		if message[1] == version && l.Excludes(from) {
+			answer(nil, errOlder)
+			return
+		}
+		l.follow(&r, message[1] == version || l.takesAdvanced(from), answer)
 	case kindRun:
 		r = slotlog.NewReader(bytes.Clone(message[2:])) // the jobs may outlive the first answer
 		l.serve(from, &r, answer)
 	case kindAwait:
 		l.serveAwait(from, &r, answer)
 	case kindSurvey:
-		l.serveSurvey(from, message[2:], answer)
+		l.serveSurvey(from, message[1:], answer)
 	default:
 		answer(nil, slotlog.ErrFormat)
 	}
@@ -124,7 +135,7 @@ func (l *Log) ask(to ring.ID, r *slotlog.Request, done func(slotlog.Answer, erro
 
 // askAlone sends a request that may take a while, so that no others wait for its answer.
 func (l *Log) askAlone(to ring.ID, r *slotlog.Request, done func(slotlog.Answer, error)) {
-	l.o.Transport.Start(to, 0, r.Append([]byte{kindRequests, version}), func(b []byte, err error) {
+	l.o.Transport.Start(to, 0, r.Append([]byte{kindRequests, l.requestVersion()}), func(b []byte, err error) {
 		var a slotlog.Answer
 		reader, err := open(kindRequests, b, err)
 		reader.Answer(&a)
@@ -176,7 +187,7 @@ func (p *parcel) close() {
 // appendTo closes the parcel and appends its message.
 func (p *parcel) appendTo(b []byte) (time.Duration, []byte) {
 	p.close()
-	b = append(append(b, kindRequests, version), p.requests...)
+	b = append(append(b, kindRequests, p.of.l.requestVersion()), p.requests...)
 	p.release()
 	return 0, b
 }

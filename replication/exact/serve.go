@@ -111,9 +111,12 @@ func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error))
 	l.batches[b.id] = b
 	l.mu.Unlock()
 	for i, x := range jobs {
-		if l.closed() || l.now() == 0 { // the time is not known yet
+		switch {
+		case l.closed() || l.now() == 0: // the time is not known yet
 			b.ended(i, result{}, ErrElsewhere)
-		} else {
+		case l.Excludes(from):
+			b.ended(i, result{}, errOlder)
+		default:
 			b.start(i, slot, x.op, x.arg, x.words)
 		}
 	}

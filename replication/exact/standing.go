@@ -42,8 +42,9 @@ func (l *Log) contacts(v *View) (all []contact) {
 // ContactLost says that a member may have restarted, or has gone on without this node. Earlier surveys count no more.
 func (l *Log) ContactLost(id ring.ID) {
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.breaks[id]++
+	l.mu.Unlock()
+	l.heardVersion(id, false) // it may have been upgraded; the next survey finds out
 }
 
 // validStanding returns the result of the last survey, or nil if that is old, or the view or a contact has changed since.

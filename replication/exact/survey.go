@@ -23,6 +23,7 @@ import (
 //
 // A message of kindSurvey has the asker's stage, its decision, the digest of its states, and its life. The answer has the
 // stage, and one of the three verdicts below. A list has the slot and the state of each slot that was used or is lost.
+// The message has versionAdvanced. If the member rejects that, it runs version 0.2.0, and is asked again in its version.
 
 const (
 	otherRing = iota // the member uses another decision, or is not ready
@@ -95,6 +96,7 @@ func (l *Log) current() *View {
 var errSurveys = errors.New("exact: too many surveys are being answered")
 
 // serveSurvey answers a message of kindSurvey in a task, because a look at all slots is too long for a connection loop.
+// The message begins with its version.
 func (l *Log) serveSurvey(from ring.ID, message []byte, answer func([]byte, error)) {
 	if l.surveys.Add(1) > maxSurveys {
 		l.surveys.Add(-1)
@@ -111,6 +113,7 @@ func (l *Log) serveSurvey(from ring.ID, message []byte, answer func([]byte, erro
 
 // answerSurvey answers a message of kindSurvey.
 func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
+	messageVersion := byte(r.Number())
 	theirs := stage(r.Below(int(stages)))
 	decision := r.Number()
 	digest := r.Fixed()
@@ -121,8 +124,12 @@ func (l *Log) answerSurvey(from ring.ID, r *slotlog.Reader) ([]byte, error) {
 	l.mu.Lock()
 	l.lives[from] = life
 	l.mu.Unlock()
+	l.heardVersion(from, messageVersion == version)
 	l.heard(from, theirs)
-	b, v := []byte{kindSurvey, version, byte(l.saved.Load().stage)}, l.current()
+	if l.Excludes(from) {
+		return nil, errOlder
+	}
+	b, v := []byte{kindSurvey, version, l.stageFor(from, messageVersion)}, l.current()
 	if v == nil || v.Decision != decision {
 		return append(b, otherRing), nil
 	}
@@ -144,6 +151,8 @@ type report struct {
 	id     ring.ID
 	ok     bool
 	states []slotState // those that were not taken yet
+
+	upgraded bool // the member knows versionAdvanced
 }
 
 // take returns the member's state of a slot. The slots must be asked for in ascending order.
@@ -162,15 +171,23 @@ func (r *report) take(slot uint16) slotlog.State {
 const unknownKindText = "malformed message"
 
 // askSurvey asks a member for its states.
-func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)) {
+func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, messageVersion byte, done func(*report)) {
 	states, digest := own, l.digest(v, own, id) // only the shared ones are compared
-	b := binary.AppendUvarint([]byte{kindSurvey, version, byte(l.saved.Load().stage)}, v.Decision)
+	b := binary.AppendUvarint([]byte{kindSurvey, messageVersion, l.stageFor(id, messageVersion)}, v.Decision)
 	b = appendFixed(b, digest, l.life.Load())
 	l.o.Transport.Start(id, 0, b, func(b []byte, err error) {
 		if err != nil && strings.Contains(err.Error(), unknownKindText) {
 			l.heard(id, absent)
 			done(&report{id: id, ok: !l.On()})
 			return
+		}
+		upgraded := messageVersion == versionAdvanced
+		if upgraded && rejectsVersion(err) {
+			l.heardVersion(id, true)
+			if l.saved.Load().stage != advanced {
+				l.askSurvey(v, own, id, version, done)
+				return
+			}
 		}
 		r, err := open(kindSurvey, b, err)
 		theirs, verdict := stage(r.Below(int(stages))), r.Below(verdicts)
@@ -182,9 +199,10 @@ func (l *Log) askSurvey(v *View, own []slotState, id ring.ID, done func(*report)
 		}
 		ok := err == nil && r.End() == nil
 		if ok {
+			l.heardVersion(id, !upgraded)
 			l.heard(id, theirs)
 		}
-		done(&report{id, ok && verdict != otherRing, states})
+		done(&report{id, ok && verdict != otherRing, states, ok && upgraded})
 	})
 }
 
@@ -238,6 +256,9 @@ func (x *surveyor) survey(v *View) (well bool) {
 	if now := l.current(); now == nil || now.Decision != v.Decision || now.Cluster != v.Cluster {
 		return false
 	}
+	if l.On() && allUpgraded(v, reports) {
+		l.wantAdvance()
+	}
 	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...), found)
 	x.publish(found)
 	l.caughtUp.Store(!todo.behind && answered)
@@ -246,7 +267,7 @@ func (x *surveyor) survey(v *View) (well bool) {
 		l.o.Progress()
 	}
 	begun := x.work(v, &todo)
-	return begun && answered && !todo.awaited && !todo.behind && len(todo.needs) == 0 && len(found.lagging) == 0
+	return begun && answered && !l.advancing() && !todo.awaited && !todo.behind && len(todo.needs) == 0 && len(found.lagging) == 0
 }
 
 // work has a task do what a survey calls for. That may take as long as a copy, so it waits for one tick at most, and the
@@ -355,7 +376,7 @@ func (l *Log) hasChanged(n uint16, since slotlog.State) bool {
 func (x *surveyor) ask(v *View, own []slotState, s *standing) (reports []*report) {
 	calls := task.NewCalls[*report](x.l.o.Tasks)
 	for _, member := range s.asked {
-		calls.Start(func(done func(*report)) { x.l.askSurvey(v, own, member.id, done) })
+		calls.Start(func(done func(*report)) { x.l.askSurvey(v, own, member.id, versionAdvanced, done) })
 	}
 	for calls.Open() > 0 {
 		r := calls.Next()

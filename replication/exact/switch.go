@@ -20,15 +20,16 @@ import (
 type stage uint8
 
 const (
-	unknown stage = iota
-	absent        // it runs version 0.1.0
-	held          // its directory is from 0.1.0, so it keeps strings out of the logs
-	willing       // it switches the logs on for strings, too
-	on            // it uses the logs
+	unknown  stage = iota
+	absent         // it runs version 0.1.0
+	held           // its directory is from 0.1.0, so it keeps strings out of the logs
+	willing        // it switches the logs on for strings, too
+	on             // it uses the logs
+	advanced       // it accepts the formats that version 0.2.0 does not know: see advance.go
 	stages
 )
 
-var stageNames = [stages]string{held: "held", willing: "willing", on: "on"}
+var stageNames = [stages]string{held: "held", willing: "willing", on: "on", advanced: "advanced"}
 
 // saved is what the Keeper has, as one line: its fields, separated by spaces.
 type saved struct {
@@ -88,17 +89,18 @@ func (l *Log) load() (lost bool) {
 		s.stage = max(s.stage, willing)
 	}
 	l.saved.Store(&s)
+	l.advance()
 	// Repair asks whether a directory is an old copy only if it has entries.
 	return lost || wasMember && l.o.Store.Stats().Keys == 0
 }
 
 // On reports whether the logs are in use.
-func (l *Log) On() bool { return l.saved.Load().stage == on }
+func (l *Log) On() bool { return l.saved.Load().stage >= on }
 
 // TakesStrings reports whether read-modify-write commands on strings must use the logs.
 func (l *Log) TakesStrings() bool { return l.On() || l.agreed.Load() }
 
-// Excludes reports whether a member must get nothing from this node, because it does not know the logs that are in use.
+// Excludes reports whether a member must get nothing from this node, because it cannot read the logs that are in use.
 func (l *Log) Excludes(id ring.ID) bool {
 	old := l.old.Load()
 	return old != nil && slices.Contains(*old, id) && l.On()
@@ -143,14 +145,17 @@ func (l *Log) heard(id ring.ID, reached stage) {
 	before := l.stages[id]
 	l.stages[id] = reached
 	l.mu.Unlock()
-	if reached == on {
+	if reached >= on {
 		l.usable()
+	}
+	if reached == advanced && l.knows(id) {
+		l.wantAdvance()
 	}
 	if reached == before {
 		return
 	}
 	l.agree()
-	if l.Excludes(id) {
+	if reached == absent && l.Excludes(id) {
 		l.o.Log.Error("a member runs a version that cannot serve this cluster's data, and gets none: upgrade it", "id", id.String())
 	}
 }
@@ -163,12 +168,16 @@ func (l *Log) agree() {
 	if v == nil {
 		return
 	}
-	agreed, old := l.saved.Load().stage >= willing, []ring.ID(nil)
+	own := l.saved.Load().stage
+	if own == advanced && l.othersAdvanced(v) {
+		l.advance()
+	}
+	agreed, old := own >= willing, []ring.ID(nil)
 	for _, id := range v.Members {
 		// If strings need the logs, they must wait for a member that has not answered yet: see maySwitchOn.
 		awaited := l.o.Needed && l.stages[id] == unknown && !l.up(v, id)
 		agreed = agreed && (id == v.Self || l.stages[id] >= willing || awaited)
-		if l.stages[id] == absent {
+		if l.stages[id] == absent || l.older[id] && own == advanced {
 			old = append(old, id)
 		}
 	}
@@ -195,31 +204,48 @@ func (l *Log) prepare() {
 		}
 	}
 	if s.identity != identityOf(v) {
-		if s.identity != "" && s.stage == on && !v.Alone {
+		if s.identity != "" && s.stage >= on && !v.Alone {
 			s.stage = willing
 			l.wanted.Store(false)
+			l.wantsAdvance.Store(false)
 		}
 		s.identity, s.decision = identityOf(v), 0
 	}
 	s.decision = max(s.decision, v.Decision)
 	if l.wanted.Load() {
-		s.stage, s.used = on, true
+		s.stage, s.used = max(s.stage, on), true
+	}
+	if s.stage != advanced && l.wantsAdvance.Load() && awaitErr(l.o.Tasks, l.logged.AdvanceDirectory) == nil {
+		s.stage, s.used = advanced, true
 	}
 	if s != *was {
 		if l.o.Keeper != nil && l.o.Keeper.Save(s.encode()) != nil {
 			return // the next tick tries again; the directory's failure is logged elsewhere
 		}
 		l.saved.Store(&s)
-		if s.stage == on && was.stage != on {
-			l.o.Log.Info("the logs of the slots are in use: version 0.1.0 can no longer be a member")
-			l.o.Store.Status().SetUnsure(l.Lost())
-		}
+		l.changedStage(was.stage, s.stage)
 	}
 	if loads && identityOf(l.view.Load()) == s.identity {
 		l.ready.Store(true)
 	}
 	if loads || s != *was {
 		l.surveyNow.Set()
+	}
+}
+
+// changedStage does what follows from a stage that was saved.
+func (l *Log) changedStage(from, to stage) {
+	if from < on && to >= on {
+		l.o.Log.Info("the logs of the slots are in use: version 0.1.0 can no longer be a member")
+		l.o.Store.Status().SetUnsure(l.Lost())
+	}
+	switch {
+	case from != advanced && to == advanced:
+		l.o.Log.Info("all members are upgraded, and the data has format 3: version 0.2.0 can no longer be a member")
+		l.agree()
+	case from == advanced && to != advanced:
+		l.retreat()
+		l.agree()
 	}
 }
 
