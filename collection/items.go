@@ -7,12 +7,3 @@ import "encoding/binary"
 func appendItem(b, item []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(item))), item...)
 }
-
-// appendItems appends the number of items, and the items.
-func appendItems(b []byte, items [][]byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(items)))
-	for _, item := range items {
-		b = appendItem(b, item)
-	}
-	return b
-}

@@ -6,6 +6,7 @@ type Pool struct {
 	lists      shelf[List]
 	sets       shelf[Set]
 	sortedSets shelf[SortedSet]
+	streams    shelf[Stream]
 }
 
 // Reset takes all collections back. The transaction that used them must have ended.
@@ -14,11 +15,12 @@ func (p *Pool) Reset() {
 	p.lists.used = 0
 	p.sets.used = 0
 	p.sortedSets.used = 0
+	p.streams.used = 0
 }
 
 // Full reports whether a lent collection soon has more pages than it keeps memory for.
 func (p *Pool) Full() bool {
-	return p.hashes.full() || p.lists.full() || p.sets.full() || p.sortedSets.full()
+	return p.hashes.full() || p.lists.full() || p.sets.full() || p.sortedSets.full() || p.streams.full()
 }
 
 // Hash is OpenHash with memory of the pool.
@@ -43,6 +45,12 @@ func (p *Pool) Set(body []byte) (*Set, error) {
 func (p *Pool) SortedSet(body []byte) (*SortedSet, error) {
 	z := p.sortedSets.take()
 	return z, z.Reset(body)
+}
+
+// Stream is OpenStream with memory of the pool.
+func (p *Pool) Stream(body []byte) (*Stream, error) {
+	s := p.streams.take()
+	return s, s.Reset(body)
 }
 
 // shelf has the collections of a type that a pool keeps.

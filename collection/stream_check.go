@@ -16,16 +16,20 @@ func (s *Stream) Check(used func(page uint64)) (err error) {
 	if err := s.checkBlocks(); err != nil {
 		return err
 	}
-	elements := 1 + s.blocks.n
-	for i, g := range s.Groups() {
-		if i > 0 && bytes.Compare(s.groups[i-1].Name, g.Name) >= 0 {
+	groups := s.Groups()
+	elements, err := s.layout.check(groups)
+	if err != nil {
+		return err
+	}
+	for i, g := range groups {
+		if i > 0 && bytes.Compare(groups[i-1].Name, g.Name) >= 0 {
 			return fmt.Errorf("the group %.80q comes after a greater one", g.Name)
 		}
 		if err := g.check(); err != nil {
 			return fmt.Errorf("group %.80q: %w", g.Name, err)
 		}
-		elements += g.byID.n + g.byConsumer.n
 	}
+	elements += s.blocks.n
 	if elements != s.list.Len() {
 		return fmt.Errorf("the stream has %d parts, but %d are counted", s.list.Len(), elements)
 	}
@@ -66,51 +70,84 @@ func (s *Stream) checkBlocks() error {
 
 // check checks the consumers and the pending entries of a group.
 func (g *Group) check() error {
-	g.byID.flush()
-	g.byConsumer.flush()
-	pending, numbers := map[*Consumer]int64{}, map[uint64]bool{}
-	for i, c := range g.consumers {
-		if i > 0 && bytes.Compare(g.consumers[i-1].Name, c.Name) >= 0 || numbers[c.number] {
+	consumers, owned := g.Consumers(), int64(0)
+	for i, c := range consumers {
+		if i > 0 && bytes.Compare(consumers[i-1].Name, c.Name) >= 0 {
 			return fmt.Errorf("the consumer %.80q comes after a greater one", c.Name)
 		}
-		numbers[c.number] = true
-	}
-	all, err := g.byID.check()
-	if err != nil {
-		return err
-	}
-	for _, p := range all {
-		pending[p.Consumer]++
-	}
-	owned, err := g.byConsumer.check()
-	if err != nil {
-		return err
-	}
-	for _, p := range owned {
-		if of, found := g.Find(p.ID); !found || of.Consumer != p.Consumer {
-			return fmt.Errorf("the entry %s is not pending for %.80q", p.ID.Append(nil), p.Consumer.Name)
+		n := int64(0)
+		for p := range g.Of(c, StreamID{}) {
+			if same, _ := g.Find(p.ID); same != p {
+				return fmt.Errorf("the entry %s is not pending for %.80q", p.ID.Append(nil), c.Name)
+			}
+			n++
 		}
-	}
-	if len(owned) != len(all) {
-		return fmt.Errorf("%d entries are pending, but %d belong to consumers", len(all), len(owned))
-	}
-	for _, c := range g.consumers {
-		if pending[c] != c.Pending {
-			return fmt.Errorf("the consumer %.80q has %d pending entries, but counts %d", c.Name, pending[c], c.Pending)
+		if n != c.Pending {
+			return fmt.Errorf("the consumer %.80q has %d pending entries, but counts %d", c.Name, n, c.Pending)
 		}
+		owned += n
+	}
+	if n := int64(len(consumers)); n != g.consumers || owned != g.pending {
+		return fmt.Errorf("%d consumers have %d pending entries, but %d and %d are counted", n, owned, g.consumers, g.pending)
 	}
 	return nil
 }
 
-// check checks the order of pending entries, and returns them.
-func (x *pendingParts) check() (all []Pending, err error) {
-	for i := range x.n {
-		for _, p := range x.decode(x.at(i)) {
-			if n := len(all); n > 0 && x.spot(&p).compare(x.spot(&all[n-1])) <= 0 {
-				return nil, errors.New("the pending entries are not in order")
+func (x *indexedGroups) check(groups []*Group) (elements int64, err error) {
+	var consumers, pending int64
+	for _, g := range groups {
+		if g.number >= x.numbers {
+			return 0, fmt.Errorf("the group %.80q has a number that is not in use", g.Name)
+		}
+		for _, c := range g.Consumers() {
+			name, found := x.names.get(x.keyOf(c.number, nil))
+			if !found || !bytes.Equal(name, c.Name) || c.number >= x.numbers || c.group != g {
+				return 0, fmt.Errorf("the consumer %.80q has a wrong number", c.Name)
 			}
-			all = append(all, p)
+		}
+		consumers, pending = consumers+g.consumers, pending+g.pending
+	}
+	if x.consumers.n != consumers || x.names.n != consumers || x.pending.n != pending || x.owned.n != pending {
+		return 0, errors.New("the numbers of consumers or pending entries differ from those that the groups count")
+	}
+	if len(x.s.list.peek(0)) > 0 {
+		return 0, errors.New("the stream has groups in both layouts")
+	}
+	return 1, nil
+}
+
+func (*listedGroups) check(groups []*Group) (elements int64, err error) {
+	for _, g := range groups {
+		l := g.listed
+		for _, c := range l.consumers {
+			if l.numbered(c.number) != c {
+				return 0, fmt.Errorf("the consumer %.80q has the number of another one", c.Name)
+			}
+		}
+		for _, x := range []*pendingParts{&l.byID, &l.byConsumer} {
+			if err := x.check(); err != nil {
+				return 0, fmt.Errorf("group %.80q: %w", g.Name, err)
+			}
+			elements += x.n
 		}
 	}
-	return all, nil
+	return 1 + elements, nil
+}
+
+// check checks the order and the number of the pending entries.
+func (x *pendingParts) check() error {
+	var previous spot
+	n := int64(0)
+	for i := range x.n {
+		for _, p := range x.decode(x.at(i)) {
+			if n > 0 && x.spot(&p).compare(previous) <= 0 {
+				return errors.New("the pending entries are not in order")
+			}
+			previous, n = x.spot(&p), n+1
+		}
+	}
+	if n != x.g.pending {
+		return fmt.Errorf("%d entries are pending, but %d are counted", n, x.g.pending)
+	}
+	return nil
 }

@@ -7,6 +7,10 @@ import "encoding/binary"
 type streamDecoder struct{ rest []byte }
 
 func (d *streamDecoder) uvarint() uint64 {
+	if b := d.rest; len(b) > 0 && b[0] < 0x80 {
+		d.rest = b[1:]
+		return uint64(b[0])
+	}
 	n, size := binary.Uvarint(d.rest)
 	d.skip(size)
 	return n
@@ -41,15 +45,6 @@ func (d *streamDecoder) item() []byte {
 	item := d.rest[:n:n]
 	d.rest = d.rest[n:]
 	return item
-}
-
-// items decodes the result of appendItems.
-func (d *streamDecoder) items() [][]byte {
-	items := make([][]byte, d.count())
-	for i := range items {
-		items[i] = d.item()
-	}
-	return items
 }
 
 // id decodes the result of appendID.

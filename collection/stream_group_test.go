@@ -3,6 +3,7 @@ package collection
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -18,19 +19,20 @@ type modelPending struct {
 type groupModel struct {
 	t         *rapid.T
 	s         *Stream
+	name      string
 	pending   map[StreamID]modelPending
 	consumers map[string]int64 // when each was seen
 }
 
-func (m *groupModel) group() *Group { return m.s.Group([]byte("g")) }
+func (m *groupModel) group() *Group { return m.s.Group([]byte(m.name)) }
 
 func (m *groupModel) drawName() string {
-	return rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(m.t, "consumer")
+	return rapid.SampledFrom([]string{"", "a", "a\x00", "b", "c", strings.Repeat("long", 70)}).Draw(m.t, "consumer")
 }
 
 func (m *groupModel) deliver() {
 	name, id := m.drawName(), drawStreamID(m.t)
-	p := modelPending{name, rapid.Int64Range(-5, 5).Draw(m.t, "time"), rapid.Int64Range(0, 5).Draw(m.t, "count")}
+	p := modelPending{name, rapid.Int64Range(-5, 5).Draw(m.t, "time"), rapid.Int64Range(125, 130).Draw(m.t, "count")}
 	c, added := m.group().See([]byte(name), p.time)
 	if _, known := m.consumers[name]; known == added {
 		m.t.Fatalf("See(%q) = %v", name, added)
@@ -91,8 +93,11 @@ func (m *groupModel) check(*rapid.T) {
 			m.t.Fatalf("%v are pending for %s from %v on, want %v", got, c.Name, start, want)
 		}
 	}
-	if g.Pending() != int64(len(ids)) || len(g.Consumers()) != len(m.consumers) {
+	if g.Pending() != int64(len(ids)) || len(g.Consumers()) != len(m.consumers) || g.ConsumerCount() != int64(len(m.consumers)) {
 		m.t.Fatalf("%d pending entries, want %d; consumers %v", g.Pending(), len(ids), m.consumers)
+	}
+	if first, last, ok := g.Ends(); ok != (len(ids) > 0) || ok && (first != ids[0] || last != ids[len(ids)-1]) {
+		m.t.Fatalf("Ends() = %v, %v, %v; the pending entries are %v", first, last, ok, ids)
 	}
 	if from == len(ids) {
 		return
@@ -108,20 +113,80 @@ func (m *groupModel) check(*rapid.T) {
 	}
 }
 
+// groupsModel has the models of some groups of one stream.
+type groupsModel struct {
+	t        *rapid.T
+	s        *Stream
+	store    pageStore
+	advanced bool
+	groups   map[string]*groupModel
+}
+
+func (m *groupsModel) drawName() string {
+	return rapid.SampledFrom([]string{"g", "g", "g", "", "g\x00"}).Draw(m.t, "group")
+}
+
+// draw returns the model of a group, which it creates if there is none.
+func (m *groupsModel) draw() *groupModel {
+	name := m.drawName()
+	g, known := m.groups[name]
+	if added := m.s.AddGroup([]byte(name), StreamID{}, 0); added == known {
+		m.t.Fatalf("AddGroup(%q) = %v", name, added)
+	}
+	if !known {
+		g = &groupModel{t: m.t, s: m.s, name: name, pending: map[StreamID]modelPending{}, consumers: map[string]int64{}}
+		m.groups[name] = g
+	}
+	return g
+}
+
+func (m *groupsModel) deleteGroup(*rapid.T) {
+	name := m.drawName()
+	if deleted := m.s.DeleteGroup([]byte(name)); deleted != (m.groups[name] != nil) {
+		m.t.Fatalf("DeleteGroup(%q) = %v", name, deleted)
+	}
+	delete(m.groups, name)
+}
+
+func (m *groupsModel) reopen(t *rapid.T) {
+	converts := m.advanced && m.s.Changed() && len(m.groups) > 0
+	reopenStream(t, m.s, m.store)
+	if indexed := m.s.hasIndexes(); indexed && !m.advanced || converts && !indexed {
+		t.Fatalf("advanced is %v, but hasIndexes is %v", m.advanced, indexed)
+	}
+	m.advanced = m.advanced || rapid.Bool().Draw(t, "advance")
+	if m.advanced {
+		m.s.Advance()
+	}
+}
+
+func (m *groupsModel) check(t *rapid.T) {
+	var names []string
+	for _, g := range m.s.Groups() {
+		names = append(names, string(g.Name))
+	}
+	if want := slices.Sorted(maps.Keys(m.groups)); !slices.Equal(names, want) || m.s.GroupCount() != int64(len(want)) {
+		t.Fatalf("the groups are %q, want %q", names, want)
+	}
+	for _, name := range names {
+		m.groups[name].check(t)
+	}
+}
+
+// TestGroupAgainstModel uses both layouts, and changes from one to the other.
 func TestGroupAgainstModel(t *testing.T) {
 	forEachStore(t, func(t *rapid.T, store pageStore) {
 		s, _ := OpenStream(nil)
-		for _, name := range []string{"g", "a", "z"} {
-			if !s.AddGroup([]byte(name), StreamID{}, 0) || s.AddGroup([]byte(name), StreamID{}, 0) {
-				t.Fatalf("AddGroup(%q) must work once", name)
-			}
-		}
-		m := &groupModel{t: t, s: s, pending: map[StreamID]modelPending{}, consumers: map[string]int64{}}
+		m := &groupsModel{t: t, s: s, store: store, groups: map[string]*groupModel{}}
+		m.reopen(t)
 		t.Repeat(map[string]func(*rapid.T){
-			"deliver":         func(*rapid.T) { m.deliver() },
-			"acknowledge":     func(*rapid.T) { m.acknowledge() },
-			"delete consumer": func(*rapid.T) { m.deleteConsumer() },
-			"reopen":          func(t *rapid.T) { m.s = reopenStream(t, m.s, store) },
+			"deliver":         func(*rapid.T) { m.draw().deliver() },
+			"deliver more":    func(*rapid.T) { m.draw().deliver() },
+			"acknowledge":     func(*rapid.T) { m.draw().acknowledge() },
+			"delete consumer": func(*rapid.T) { m.draw().deleteConsumer() },
+			"delete group":    m.deleteGroup,
+			"add":             func(*rapid.T) { s.Add(s.Last.Next(), [][]byte{{}, make([]byte, 1000)}) },
+			"reopen":          m.reopen,
 			"":                m.check,
 		})
 	})

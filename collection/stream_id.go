@@ -16,7 +16,10 @@ var MaxStreamID = StreamID{math.MaxUint64, math.MaxUint64}
 
 // Compare returns -1 if id is less than other, 0 if they are equal, and 1 if it is greater.
 func (id StreamID) Compare(other StreamID) int {
-	return cmp.Or(cmp.Compare(id.Ms, other.Ms), cmp.Compare(id.Seq, other.Seq))
+	if id.Ms != other.Ms {
+		return cmp.Compare(id.Ms, other.Ms)
+	}
+	return cmp.Compare(id.Seq, other.Seq)
 }
 
 // Next returns the ID that follows. After the greatest one comes 0-0.

@@ -33,13 +33,16 @@ func (s *Stream) deletedFrom(id StreamID) bool {
 
 // addedUpTo returns how many entries were ever added up to an ID, or UnknownRead.
 func (s *Stream) addedUpTo(id StreamID) int64 {
-	first := s.First()
 	switch c := id.Compare(s.Last); {
 	case s.Added == 0:
 		return 0
 	case c == 0, c < 0 && s.length == 0:
 		return s.Added
-	case c > 0, s.deletedFrom(first):
+	case c > 0:
+		return UnknownRead
+	}
+	switch first := s.First(); {
+	case s.deletedFrom(first):
 		return UnknownRead
 	case id.Compare(first) < 0:
 		return s.Added - s.length

@@ -4,13 +4,9 @@ import "cmp"
 
 // A stream is stored as a list, so that a change affects only a few pages. Its elements are
 //
-//	groups  all consumer groups
-//	parts   the pending entries of each group, in the order of the groups: first by ID, then by consumer
+//	groups  all consumer groups of listedGroups; empty in the other layout
+//	parts   the pending entries of these groups, in the order of the groups: first by ID, then by consumer
 //	blocks  the entries
-//
-// After the body of the list comes a tail with what is always needed, followed by its length in a byte:
-//
-//	last ID · greatest deleted ID · entries ever added · entries · number of blocks
 
 // parts are the elements of a stream's list that contain its entries, or the pending entries of a group.
 // They are ordered by ID, or by consumer and ID. Each starts with the spot of its first entry.
@@ -37,14 +33,14 @@ func (p *parts) start() int64 {
 		return p.s.list.Len() - p.n
 	}
 	i := int64(1)
-	for _, g := range p.s.groups {
+	for _, g := range p.s.listed.all {
 		if g == p.g {
 			break
 		}
-		i += g.byID.n + g.byConsumer.n
+		i += g.listed.byID.n + g.listed.byConsumer.n
 	}
 	if p.byConsumer {
-		i += p.g.byID.n
+		i += p.g.listed.byID.n
 	}
 	return i
 }
@@ -109,7 +105,7 @@ func (s spot) between(from, to spot) float64 {
 
 // replace puts others in the place of the i-th part, or at the end if i is the number of parts.
 func (p *parts) replace(i int64, others ...[]byte) {
-	list, at := p.s.list, p.start()+i
+	list, at := &p.s.list, p.start()+i
 	switch {
 	case i == p.n:
 	case len(others) == 0:

@@ -90,9 +90,9 @@ func (m *streamModel) trim() {
 
 func (m *streamModel) reopen() { m.s = reopenStream(m.t, m.s, m.store) }
 
-// reopenStream opens the body of a stream.
+// reopenStream resets a stream to its body.
 func reopenStream(t *rapid.T, s *Stream, store pageStore) *Stream {
-	s, err := OpenStream(s.Append(nil))
+	err := s.Reset(s.Append(nil))
 	if err != nil || s.Changed() {
 		t.Fatal(err, s.Changed())
 	}
@@ -121,6 +121,13 @@ func (m *streamModel) check(*rapid.T) {
 	}
 	for id, fields := range m.s.Back(from, to) {
 		back = append(back, modelEntry{id, fmt.Sprintf("%q", fields)})
+	}
+	for _, id := range []StreamID{from, from.Next(), to} {
+		i := slices.IndexFunc(m.entries, func(e modelEntry) bool { return e.id == id })
+		fields, found := m.s.Entry(id)
+		if found != (i >= 0) || m.s.Has(id) != found || found && fmt.Sprintf("%q", fields) != m.entries[i].fields {
+			m.t.Fatalf("Entry(%v) = %q, %v", id, fields, found)
+		}
 	}
 	slices.Reverse(back)
 	if !slices.Equal(got, want) || !slices.Equal(back, want) {
@@ -199,9 +206,11 @@ func FuzzStream(f *testing.F) {
 	c, _ := g.See([]byte("consumer"), 5)
 	g.Set(Pending{ID: StreamID{Ms: 1}, Consumer: c, Time: 7, Count: 1})
 	f.Add(s.Append(nil))
+	s.Advance()
+	f.Add(s.Append(nil))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer func() {
-			if r := recover(); r != nil && r != any(ErrFormat) {
+			if r := recover(); r != nil && !IsDamage(r) {
 				panic(r)
 			}
 		}()
@@ -212,7 +221,19 @@ func FuzzStream(f *testing.F) {
 		before := describeStream(s)
 		s, err = OpenStream(s.Append(nil))
 		if after := describeStream(s); err != nil || after != before {
-			t.Errorf("%v\nbefore %s\n after %s", err, before, after)
+			t.Fatalf("%v\nbefore %s\n after %s", err, before, after)
+		}
+		whole := s.Check(nil) == nil
+		s.Advance()
+		for _, g := range s.Groups() {
+			c, _ := g.See([]byte("other"), 6)
+			g.Set(Pending{ID: StreamID{Ms: 1}, Consumer: c})
+			g.Ends()
+			g.DeleteConsumer(g.Consumers()[0])
+		}
+		s.DeleteGroup([]byte("group"))
+		if err := s.Check(nil); whole && err != nil {
+			t.Errorf("Check has accepted a stream that changes have damaged: %v", err)
 		}
 	})
 }
@@ -233,4 +254,19 @@ func describeStream(s *Stream) string {
 		}
 	}
 	return text
+}
+
+// TestEntryBelowDeletedOne looks for an entry whose ID is below the last one that the block before it has had.
+func TestEntryBelowDeletedOne(t *testing.T) {
+	s, _ := OpenStream(nil)
+	s.Limit(2, 0)
+	fields := [][]byte{{}, {}}
+	s.Add(StreamID{Ms: 1}, fields)
+	s.Add(StreamID{Ms: 9}, fields)
+	s.Delete(StreamID{Ms: 9})
+	s.SetPast(StreamPast{Last: StreamID{Ms: 1}})
+	s.Add(StreamID{Ms: 2}, fields)
+	if !s.Has(StreamID{Ms: 1}) || !s.Has(StreamID{Ms: 2}) {
+		t.Error("an entry is missing")
+	}
 }

@@ -16,8 +16,13 @@ func (t *Trimming) deletes(id StreamID, length int64) bool {
 
 // Trim deletes the first entries of the stream, and returns how many.
 func (s *Stream) Trim(t Trimming) (deleted int64) {
-	s.Settle()
-	for s.blocks.n > 0 {
+	for s.length > t.MaxLen || t.MinID != (StreamID{}) {
+		if s.blocks.n <= 1 { // the first block may be the last one
+			s.settleTail()
+		}
+		if s.blocks.n == 0 {
+			break
+		}
 		x := parseBlock(s.blocks.at(0))
 		if t.Limit > 0 && deleted+x.live > t.Limit {
 			break
@@ -32,11 +37,10 @@ func (s *Stream) Trim(t Trimming) (deleted int64) {
 			break
 		}
 		deleted, s.length, s.changed = deleted+had-x.live, s.length-had+x.live, true
+		s.replaceBlock(0, &x, nil)
 		if x.live > 0 {
-			s.blocks.replace(0, x.encode())
 			break
 		}
-		s.blocks.replace(0)
 	}
 	return deleted
 }
@@ -44,8 +48,7 @@ func (s *Stream) Trim(t Trimming) (deleted int64) {
 // trim deletes the first entries of the first block of a stream with length entries.
 func (x *block) trim(t *Trimming, length int64) {
 	for d := (streamDecoder{x.entries}); len(d.rest) > 0; x.entries = d.rest {
-		id, _ := x.next(&d, nil)
-		if !t.deletes(id, length) {
+		if !t.deletes(x.skip(&d), length) {
 			return
 		}
 		x.live, x.gone, length = x.live-1, x.gone+1, length-1

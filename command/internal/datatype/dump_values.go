@@ -140,11 +140,12 @@ func fillStream(s *collection.Stream, l *rdb.Log) *collection.Stream {
 	for _, g := range l.Groups {
 		s.AddGroup(g.Name, collection.StreamID(g.Last), g.Read)
 		to := s.Group(g.Name)
-		for _, x := range g.Consumers {
-			to.See(x.Name, x.Seen)
+		consumers := make([]*collection.Consumer, len(g.Consumers))
+		for i, x := range g.Consumers {
+			consumers[i], _ = to.See(x.Name, x.Seen)
 		}
 		for _, p := range g.Pending {
-			to.Set(collection.Pending{ID: collection.StreamID(p.ID), Consumer: to.Consumers()[p.Consumer], Time: p.Time, Count: p.Count})
+			to.Set(collection.Pending{ID: collection.StreamID(p.ID), Consumer: consumers[p.Consumer], Time: p.Time, Count: p.Count})
 		}
 	}
 	return s

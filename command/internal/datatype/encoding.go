@@ -21,6 +21,9 @@ func (c *Call) limit(v collection.Value) {
 		v.Limit(int64(s.SortedMembers), int(s.SortedBytes))
 	case *collection.Stream:
 		v.Limit(int64(all.BlockEntries), int(min(all.BlockBytes, math.MaxInt)))
+		if c.Txn.Advanced() {
+			v.Advance()
+		}
 	}
 }
 

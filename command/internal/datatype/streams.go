@@ -56,7 +56,7 @@ func firstOf(all entries) (id collection.StreamID, fields [][]byte, ok bool) {
 
 // stream returns the stream under the command's i-th key.
 func (c *Call) stream(i int) *collection.Stream {
-	return open(c, i, record.Stream, collection.OpenStream)
+	return open(c, i, record.Stream, c.Txn.Collections().Stream)
 }
 
 func cmdXAdd(c *Call) {
@@ -173,7 +173,7 @@ func cmdXDel(c *Call) {
 		c.W.Int(0) // whatever the IDs are
 		return
 	}
-	ids := c.streamIDs(2)
+	ids := c.appendStreamIDs(make([]collection.StreamID, 0, fewIDs), 2)
 	if c.Failed {
 		return
 	}

@@ -13,7 +13,11 @@ type claim struct {
 	time    int64 // the new time of the last delivery
 	count   int64 // the new number of deliveries; -1: one more than before
 	justID  bool  // reply only IDs, and do not count the delivery
-	claimed int64 // number of entries that were given
+
+	stream  *collection.Stream
+	group   *collection.Group
+	to      *collection.Consumer // nil until it has got an entry
+	claimed int64                // number of entries that were given
 }
 
 func (c *Call) newClaim(minIdle int64) claim {
@@ -26,27 +30,30 @@ func (x *claim) take(c *Call, p collection.Pending) {
 	if p.Consumer != nil && x.minIdle > 0 && x.now-p.Time < x.minIdle {
 		return
 	}
-	s, g := c.stream(0), c.group()
-	p.Consumer, p.Time = c.consumer(g, c.Args[3], 0), x.time
+	if x.to == nil {
+		x.to = c.consumer(x.group, c.Args[3], 0)
+	}
+	p.Consumer, p.Time = x.to, x.time
 	if x.count >= 0 {
 		p.Count = x.count
 	} else if !x.justID {
 		p.Count++
 	}
-	g.Set(p)
+	x.group.Set(p)
 	x.claimed++
 	if x.justID {
 		c.streamID(p.ID)
 		return
 	}
-	id, fields, _ := firstOf(s.Range(p.ID, p.ID))
-	c.entry(id, fields)
+	fields, _ := x.stream.Entry(p.ID)
+	c.entry(p.ID, fields)
 }
 
 func cmdXClaim(c *Call) {
 	s, g := c.stream(0), c.group()
 	x := c.newClaim(c.IntOr(4, "ERR Invalid min-idle-time argument for XCLAIM"))
-	var ids []collection.StreamID
+	x.stream, x.group = s, g
+	ids := make([]collection.StreamID, 0, fewIDs)
 	at := 5
 	for ; at < len(c.Args); at++ {
 		id, ok := parseStreamID(c.Args[at], 0)
@@ -112,6 +119,7 @@ func cmdXAutoClaim(c *Call) {
 		return
 	}
 	s, g, mark := c.stream(0), c.group(), c.W.Len()
+	x.stream, x.group = s, g
 	var next collection.StreamID
 	var deleted []collection.StreamID
 	left := count * lookAt

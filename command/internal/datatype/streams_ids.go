@@ -23,6 +23,9 @@ func parseStreamID(b []byte, seq uint64) (id collection.StreamID, ok bool) {
 
 // parseStreamNumber parses an unsigned number. Like Redis, it allows spaces and a plus sign before it.
 func parseStreamNumber(b []byte) (uint64, bool) {
+	if n, ok := ParseInt(b); ok && n >= 0 {
+		return uint64(n), true
+	}
 	b = bytes.TrimPrefix(bytes.TrimLeft(b, " \t\n\v\f\r"), []byte("+"))
 	n, err := strconv.ParseUint(string(b), 10, 64)
 	return n, err == nil
@@ -37,8 +40,11 @@ func (c *Call) streamIDArg(i int) collection.StreamID {
 	return id
 }
 
-// streamIDs returns the arguments from i on as IDs.
-func (c *Call) streamIDs(i int) (ids []collection.StreamID) {
+// fewIDs is the number of IDs for which a handler has room on its stack.
+const fewIDs = 16
+
+// appendStreamIDs appends the arguments from i on as IDs.
+func (c *Call) appendStreamIDs(ids []collection.StreamID, i int) []collection.StreamID {
 	for ; i < len(c.Args) && !c.Failed; i++ {
 		ids = append(ids, c.streamIDArg(i))
 	}

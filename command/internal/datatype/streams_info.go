@@ -79,7 +79,7 @@ func cmdXInfoStream(c *Call) {
 		c.fullGroups(s.Groups(), count)
 		return
 	}
-	c.namedInt("groups", int64(len(s.Groups())))
+	c.namedInt("groups", s.GroupCount())
 	c.firstEntry("first-entry", s.Range(collection.StreamID{}, collection.MaxStreamID))
 	c.firstEntry("last-entry", s.Back(collection.StreamID{}, collection.MaxStreamID))
 }
@@ -122,8 +122,9 @@ func (c *Call) fullGroups(groups []*collection.Group, count int64) {
 		c.namedInt("pel-count", g.Pending())
 		c.fullPending(g, nil, count)
 		c.W.BulkString("consumers")
-		c.W.Array(len(g.Consumers()))
-		for _, consumer := range g.Consumers() {
+		consumers := g.Consumers()
+		c.W.Array(len(consumers))
+		for _, consumer := range consumers {
 			c.W.Map(4)
 			c.namedBulk("name", consumer.Name)
 			c.namedInt("seen-time", consumer.Seen)
@@ -162,7 +163,7 @@ func cmdXInfoGroups(c *Call) {
 	for _, g := range groups {
 		c.W.Map(6)
 		c.namedBulk("name", g.Name)
-		c.namedInt("consumers", int64(len(g.Consumers())))
+		c.namedInt("consumers", g.ConsumerCount())
 		c.namedInt("pending", g.Pending())
 		c.namedID("last-delivered-id", g.Last)
 		c.progress(g)
@@ -171,8 +172,9 @@ func cmdXInfoGroups(c *Call) {
 
 func cmdXInfoConsumers(c *Call) {
 	g, now := c.existingGroup(c.existingStream()), c.Wall.UnixMilli()
-	c.W.Array(len(g.Consumers()))
-	for _, consumer := range g.Consumers() {
+	consumers := g.Consumers()
+	c.W.Array(len(consumers))
+	for _, consumer := range consumers {
 		c.W.Map(3)
 		c.namedBulk("name", consumer.Name)
 		c.namedInt("pending", consumer.Pending)

@@ -7,16 +7,16 @@ func streamPendingRows() []Row {
 		{Name: "xack", Arity: -4, Flags: Write | Fast | Batchable, Access: "RW update", Run: cmdXAck,
 			Since: "5.0.0", Complexity: "O(N) with N IDs.", Syntax: "key group id...",
 			Summary: "Acknowledges entries that a consumer group has received, and returns how many were pending."},
-		{Name: "xpending", Arity: -3, Flags: ReadOnly, Access: "RO access", Run: cmdXPending,
+		{Name: "xpending", Arity: -3, Flags: ReadOnly | BatchableLocally, Access: "RO access", Run: cmdXPending,
 			Since: "5.0.0", Complexity: "O(N) with N returned entries.",
 			Syntax:  "key group [IDLE=min-idle-time:integer start end count:integer [consumer]]",
 			Summary: "Returns the pending entries of a consumer group, or a summary of them."},
-		{Name: "xclaim", Arity: -6, Flags: Write | Fast, Access: "RW update", Run: cmdXClaim,
+		{Name: "xclaim", Arity: -6, Flags: Write | Fast | BatchableLocally, Access: "RW update", Run: cmdXClaim,
 			Since: "5.0.0", Complexity: "O(N) with N IDs.",
 			Syntax: "key group consumer min-idle-time:integer id... [IDLE=ms:integer] [TIME=unix-time-milliseconds:unix-time] " +
 				"[RETRYCOUNT=count:integer] [FORCE] [JUSTID] [LASTID=last-id]",
 			Summary: "Gives pending entries to another consumer, as if it had received them."},
-		{Name: "xautoclaim", Arity: -6, Flags: Write | Fast, Access: "RW delete", Run: cmdXAutoClaim,
+		{Name: "xautoclaim", Arity: -6, Flags: Write | Fast | BatchableLocally, Access: "RW delete", Run: cmdXAutoClaim,
 			Since: "6.2.0", Complexity: "O(N) with N pending entries that it looks at.",
 			Syntax:  "key group consumer min-idle-time:integer start [COUNT=count:integer] [JUSTID]",
 			Summary: "Gives the entries that have been pending for long to another consumer."},
@@ -52,7 +52,7 @@ func cmdXAck(c *Call) {
 		c.W.Int(0) // whatever the IDs are
 		return
 	}
-	ids := c.streamIDs(3)
+	ids := c.appendStreamIDs(make([]collection.StreamID, 0, fewIDs), 3)
 	if c.Failed {
 		return
 	}

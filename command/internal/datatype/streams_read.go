@@ -128,9 +128,8 @@ func (c *Call) onlyXReadGroup(option string) {
 // group. After it there are no others.
 var newEntries = collection.MaxStreamID
 
-// starts returns the IDs after which the command reads its streams.
-func (r *streamRead) starts(c *Call) []collection.StreamID {
-	after := make([]collection.StreamID, len(c.Keys))
+// starts sets the IDs after which the command reads its streams.
+func (r *streamRead) starts(c *Call, after []collection.StreamID) {
 	for i := range c.awaited() {
 		if r.group > 0 && c.stream(i).Group(c.Args[r.group]) == nil {
 			if c.Woken != nil {
@@ -143,7 +142,6 @@ func (r *streamRead) starts(c *Call) []collection.StreamID {
 			break
 		}
 	}
-	return after
 }
 
 // start returns the ID after which the command reads the i-th stream.
@@ -169,7 +167,8 @@ func cmdXRead(c *Call) {
 	if c.Failed {
 		return
 	}
-	after := r.starts(c)
+	after := slices.Grow(make([]collection.StreamID, 0, fewIDs), len(c.Keys))[:len(c.Keys)]
+	r.starts(c, after)
 	if c.Failed {
 		return
 	}
@@ -234,31 +233,36 @@ func (c *Call) StreamWishes() []Wish {
 // reply.
 func (r *streamRead) read(c *Call, i int, after collection.StreamID) bool {
 	s := c.stream(i)
+	var g *collection.Group
 	if r.group > 0 {
+		g = s.Group(c.Args[r.group])
 		if after != newEntries {
-			r.history(c, i, after)
+			r.history(c, i, g, after)
 			return true
 		}
-		after = s.Group(c.Args[r.group]).Last
+		after = g.Last
 	}
-	var found []collection.StreamID
-	c.entries(func(yield func(collection.StreamID, [][]byte) bool) {
-		for id, fields := range s.After(after) {
+	mark, n := c.W.Len(), int64(0)
+	found := make([]collection.StreamID, 0, fewIDs)
+	for id, fields := range s.After(after) {
+		c.entry(id, fields)
+		if g != nil {
 			found = append(found, id)
-			if !yield(id, fields) {
-				return
-			}
 		}
-	}, r.count)
-	if r.group > 0 && len(found) > 0 {
-		r.deliver(c, i, found)
+		n++
+		if n == r.count {
+			break
+		}
 	}
-	return len(found) > 0
+	if len(found) > 0 {
+		r.deliver(c, i, g, found)
+	}
+	c.arrayFrom(mark, n)
+	return n > 0
 }
 
 // deliver notes that the consumer has received entries that are new to the group.
-func (r *streamRead) deliver(c *Call, i int, ids []collection.StreamID) {
-	g := c.stream(i).Group(c.Args[r.group])
+func (r *streamRead) deliver(c *Call, i int, g *collection.Group, ids []collection.StreamID) {
 	p := collection.Pending{Consumer: c.consumer(g, c.Args[r.group+1], i), Time: c.Wall.UnixMilli(), Count: 1}
 	for _, id := range ids {
 		g.Deliver(id)
@@ -271,13 +275,12 @@ func (r *streamRead) deliver(c *Call, i int, ids []collection.StreamID) {
 
 // history replies the entries after an ID that the consumer has received but not acknowledged. An entry
 // that was deleted has no fields.
-func (r *streamRead) history(c *Call, i int, after collection.StreamID) {
+func (r *streamRead) history(c *Call, i int, g *collection.Group, after collection.StreamID) {
 	s := c.stream(i)
-	g := s.Group(c.Args[r.group])
 	consumer, mark, n := c.consumer(g, c.Args[r.group+1], i), c.W.Len(), int64(0)
 	for p := range g.Of(consumer, after.Next()) {
-		if id, fields, ok := firstOf(s.Range(p.ID, p.ID)); ok {
-			c.entry(id, fields)
+		if fields, ok := s.Entry(p.ID); ok {
+			c.entry(p.ID, fields)
 			p.Time, p.Count = c.Wall.UnixMilli(), p.Count+1
 			g.Set(p)
 		} else {

@@ -2,17 +2,8 @@ package collection
 
 import (
 	"encoding/binary"
-	"iter"
 	"slices"
 )
-
-// Pending is an entry that was delivered to a consumer, which has not acknowledged it.
-type Pending struct {
-	ID       StreamID
-	Consumer *Consumer
-	Time     int64 // of the last delivery, in Unix ms
-	Count    int64 // of deliveries
-}
 
 // pendingParts has the pending entries of a group in parts. A group has two: one ordered by ID, and one
 // ordered by consumer and ID, which finds the entries of a consumer and knows nothing else of them.
@@ -65,11 +56,11 @@ func (x *pendingParts) decode(part []byte) (items []Pending) {
 	last := Pending{ID: x.firstOf(&d).id}
 	for len(d.rest) > 0 {
 		if x.byConsumer {
-			last.Consumer = x.g.numbered(d.uvarint())
+			last.Consumer = x.g.listed.numbered(d.uvarint())
 			last.ID = d.id(last.ID)
 		} else {
 			last.ID = d.id(last.ID)
-			last.Consumer = x.g.numbered(d.uvarint())
+			last.Consumer = x.g.listed.numbered(d.uvarint())
 			last.Time += d.varint()
 			last.Count = int64(d.uvarint())
 		}
@@ -162,85 +153,62 @@ func (x *pendingParts) next(from spot) (p Pending, ok bool) {
 	return x.open[i], true
 }
 
-// Find returns the pending entry with an ID.
-func (g *Group) Find(id StreamID) (p Pending, found bool) {
-	i, found := g.byID.seek(spot{id: id})
+func (*listedGroups) find(g *Group, id StreamID) (p Pending, found bool) {
+	x := &g.listed.byID
+	i, found := x.seek(spot{id: id})
 	if found {
-		p = g.byID.open[i]
+		p = x.open[i]
 	}
 	return p, found
 }
 
-// Set makes an entry pending, or changes a pending one.
-func (g *Group) Set(p Pending) {
-	old, found := g.byID.set(p)
-	if !found || old.Consumer != p.Consumer {
+func (*listedGroups) set(g *Group, p Pending) (previous *Consumer) {
+	l := g.listed
+	old, found := l.byID.set(p)
+	if old.Consumer != p.Consumer {
 		if found {
-			g.disown(&old)
+			l.disown(&old)
 		}
-		g.byConsumer.set(p)
-		p.Consumer.Pending++
+		l.byConsumer.set(p)
 	}
-	g.stream.changed = true
+	return old.Consumer
 }
 
-// Acknowledge removes a pending entry, and reports whether there was one.
-func (g *Group) Acknowledge(id StreamID) bool {
-	old, found := g.byID.remove(spot{id: id})
+func (*listedGroups) remove(g *Group, id StreamID) (previous *Consumer) {
+	old, found := g.listed.byID.remove(spot{id: id})
 	if found {
-		g.disown(&old)
-		g.stream.changed = true
+		g.listed.disown(&old)
 	}
-	return found
+	return old.Consumer
 }
 
 // disown takes an entry from its consumer.
-func (g *Group) disown(p *Pending) {
-	if _, found := g.byConsumer.remove(g.byConsumer.spot(p)); !found {
+func (l *listedGroup) disown(p *Pending) {
+	if _, found := l.byConsumer.remove(l.byConsumer.spot(p)); !found {
 		panic(ErrFormat)
 	}
-	p.Consumer.Pending--
 }
 
-// From returns the pending entries from an ID on. They may change meanwhile.
-func (g *Group) From(id StreamID) iter.Seq[Pending] {
-	return func(yield func(Pending) bool) {
-		p, ok := g.byID.next(spot{id: id})
-		for ok && yield(p) && p.ID != MaxStreamID {
-			p, ok = g.byID.next(spot{id: p.ID.Next()})
-		}
-	}
-}
-
-// Of returns the pending entries of a consumer, or of all consumers if it is nil, like From.
-func (g *Group) Of(c *Consumer, id StreamID) iter.Seq[Pending] {
+func (x *listedGroups) next(g *Group, c *Consumer, from StreamID) (p Pending, ok bool) {
 	if c == nil {
-		return g.From(id)
+		return g.listed.byID.next(spot{id: from})
 	}
-	return func(yield func(Pending) bool) {
-		x, ok := g.byConsumer.next(spot{c.number, id})
-		for ok && x.Consumer == c {
-			p, found := g.Find(x.ID)
-			if !found || p.Consumer != c {
-				panic(ErrFormat)
-			}
-			if !yield(p) || x.ID == MaxStreamID {
-				return
-			}
-			x, ok = g.byConsumer.next(spot{c.number, x.ID.Next()})
-		}
+	p, ok = g.listed.byConsumer.next(spot{c.number, from})
+	if !ok || p.Consumer != c {
+		return Pending{}, false
 	}
+	p, ok = x.find(g, p.ID)
+	if !ok || p.Consumer != c {
+		panic(ErrFormat)
+	}
+	return p, true
 }
 
-// Ends returns the IDs of the first and the last pending entry. ok is false if there is none.
-func (g *Group) Ends() (first, last StreamID, ok bool) {
-	p, ok := g.byID.next(spot{})
-	if !ok {
-		return first, last, false
-	}
-	i, found := g.byID.seek(spot{id: MaxStreamID})
+func (*listedGroups) last(g *Group) StreamID {
+	x := &g.listed.byID
+	i, found := x.seek(spot{id: MaxStreamID})
 	if !found {
 		i--
 	}
-	return p.ID, g.byID.open[i].ID, true
+	return x.open[i].ID
 }

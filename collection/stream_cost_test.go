@@ -1,0 +1,103 @@
+package collection
+
+import (
+	"fmt"
+	"testing"
+)
+
+// countingStore counts the pages that are read and written.
+type countingStore struct {
+	pageStore
+	reads, writes int
+	frozen        bool // writes are only counted
+}
+
+func (s *countingStore) Read(name, page uint64) ([]byte, uint32) {
+	s.reads++
+	return s.pageStore.Read(name, page)
+}
+
+func (s *countingStore) Write(name, page uint64, ref uint32, b []byte) {
+	s.writes++
+	if !s.frozen {
+		s.pageStore.Write(name, page, ref, b)
+	}
+}
+
+// teamStream returns a stream with a group "team" of n consumers, each with ten pending entries, and n other groups.
+func teamStream(n int, advanced bool) *Stream {
+	s, _ := OpenStream(nil)
+	if advanced {
+		s.Advance()
+	}
+	s.AddGroup([]byte("team"), StreamID{}, 0)
+	g := s.Group([]byte("team"))
+	for i := range n {
+		s.AddGroup(fmt.Append(nil, "group:", i), StreamID{}, 0)
+		c, _ := g.See(fmt.Append(nil, "consumer:", i), 1)
+		for range 10 {
+			s.Add(StreamID{Ms: s.Last.Ms + 1}, [][]byte{[]byte("job"), make([]byte, 100)})
+			g.Set(Pending{ID: s.Last, Consumer: c, Time: 1, Count: 1})
+		}
+	}
+	return s
+}
+
+// TestGroupCosts checks that a command needs few pages and no memory among thousands of groups and consumers.
+func TestGroupCosts(t *testing.T) {
+	s, store := teamStream(3000, true), &countingStore{pageStore: pageStore{}}
+	s.Use(store)
+	body := s.Append(nil)
+	store.frozen = true
+	team, name := []byte("team"), []byte("consumer:1500")
+	for _, x := range []struct {
+		name          string
+		reads, writes int
+		run           func(g *Group)
+	}{
+		{"counts", 2, 0, func(g *Group) { _ = g.Pending() + g.ConsumerCount() }},
+		{"entries of a consumer", 16, 0, func(g *Group) {
+			for p := range g.Of(g.Consumer(name), StreamID{}) {
+				s.Entry(p.ID)
+			}
+		}},
+		{"acknowledge", 12, 4, func(g *Group) { g.Acknowledge(StreamID{Ms: 15_005}) }},
+		{"deliver again", 12, 3, func(g *Group) {
+			c, _ := g.See(name, 2)
+			g.Set(Pending{ID: StreamID{Ms: 15_005}, Consumer: c, Time: 2, Count: 2})
+		}},
+		{"delete a consumer", 16, 8, func(g *Group) { g.DeleteConsumer(g.Consumer(name)) }},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			allocs := testing.AllocsPerRun(10, func() {
+				store.reads, store.writes = 0, 0
+				if err := s.Reset(body); err != nil {
+					t.Fatal(err)
+				}
+				s.Use(store)
+				x.run(s.Group(team))
+				s.Body()
+			})
+			if store.reads > x.reads || store.writes > x.writes || allocs > 0 {
+				t.Errorf("%d pages read, %d written, %v allocations; want at most %d, %d and 0",
+					store.reads, store.writes, allocs, x.reads, x.writes)
+			}
+		})
+	}
+}
+
+// TestConversionIsBounded checks that a stream changes its layout only when few items must move.
+func TestConversionIsBounded(t *testing.T) {
+	old := maxConverted
+	t.Cleanup(func() { maxConverted = old })
+	maxConverted = 31
+	s := teamStream(3, false)
+	s.Advance()
+	for i, want := range []bool{false, true} {
+		s.Group([]byte("team")).Acknowledge(StreamID{Ms: uint64(i + 1)})
+		before := describeStream(s)
+		if err := s.Check(nil); err != nil || s.hasIndexes() != want || describeStream(s) != before {
+			t.Errorf("after %d acknowledgements: %v, indexes %v\nbefore %s\n after %s", i+1, err, s.hasIndexes(), before, describeStream(s))
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package collection
+
+import (
+	"bytes"
+	"encoding/binary"
+)
+
+// index is a tree by key. What its methods return is valid until its next change.
+type index struct {
+	tree
+	placed bool // the current place is still valid, so the next search can begin in its leaf
+}
+
+// search returns the offset of the first item of a leaf whose key is not less than key.
+func (p *page) search(key []byte) (off int, found bool) {
+	b := p.b
+	if !p.has(sameLengths) {
+		for off = pageHead; off < len(b); {
+			k, v, next := p.bounds(off)
+			if c := bytes.Compare(b[k:v], key); c >= 0 {
+				return off, c == 0
+			}
+			off = next
+		}
+		return len(b), false
+	}
+	k, size := int(b[3]), int(b[3])+int(b[4])
+	low, high := 0, p.len()
+	for low < high {
+		i := (low + high) / 2
+		off = pageHead + i*size
+		switch bytes.Compare(b[off:off+k], key) {
+		case 0:
+			return off, true
+		case -1:
+			low = i + 1
+		default:
+			high = i
+		}
+	}
+	return pageHead + low*size, false
+}
+
+// locate moves to the item with a key, or to where it would be inserted.
+func (x *index) locate(key []byte) (found bool) {
+	at := &x.at
+	if x.placed {
+		at.off, found = at.leaf.search(key)
+		if found || at.off > pageHead && at.off < len(at.leaf.b) {
+			return found
+		}
+	}
+	x.placed = false
+	x.top(at)
+	x.down(at, func(p *page) int {
+		return p.childFor(func(separator []byte) bool { return bytes.Compare(separator, key) > 0 })
+	})
+	at.off, found = at.leaf.search(key)
+	x.placed = len(at.path) > 0
+	return found
+}
+
+// current returns the item at the current place.
+func (x *index) current() (key, value []byte) {
+	key, value, _ = x.at.leaf.view(x.at.off)
+	return key, value
+}
+
+// get returns the value of a key.
+func (x *index) get(key []byte) (value []byte, found bool) {
+	if !x.locate(key) {
+		return nil, false
+	}
+	_, value = x.current()
+	return value, true
+}
+
+// from returns the first item whose key is not less than least. ok is false if there is none, or if its key does not
+// begin with the first n bytes of least.
+func (x *index) from(least []byte, n int) (key, value []byte, ok bool) {
+	x.locate(least)
+	if x.at.off == len(x.at.leaf.b) && !x.next(&x.at) {
+		return nil, nil, false
+	}
+	key, value = x.current()
+	if bytes.Compare(key, least) < 0 { // a caller would never come to an end
+		panic(ErrFormat)
+	}
+	return key, value, bytes.HasPrefix(key, least[:n])
+}
+
+// upTo returns the greatest key that is not greater than most. There must be one.
+func (x *index) upTo(most []byte) []byte {
+	at := &x.at
+	if x.locate(most) {
+		return most
+	}
+	for d := len(at.path) - 1; at.off == pageHead; d-- {
+		if d < 0 {
+			panic(ErrFormat)
+		}
+		if s := &at.path[d]; s.off > pageHead {
+			s.off, at.path = s.page.offset(s.page.index(s.off)-1), at.path[:d+1]
+			at.leaf = x.child(s.page, s.off, d+1)
+			x.down(at, (*page).lastChild)
+			at.off = len(at.leaf.b)
+		}
+	}
+	at.off = at.leaf.offset(at.leaf.index(at.off) - 1)
+	key, _ := x.current()
+	return key
+}
+
+// store sets the value of a key after locate, which has returned found.
+func (x *index) store(key, value []byte, found bool) {
+	added := x.pages.next
+	x.put(key, value, found)
+	x.placed = x.placed && x.pages.next == added // no page was split
+}
+
+// set sets the value of a key.
+func (x *index) set(key, value []byte) { x.store(key, value, x.locate(key)) }
+
+// drop removes the item at the current place.
+func (x *index) drop() {
+	x.placed = false
+	x.remove(1)
+}
+
+// delete removes a key, which must exist.
+func (x *index) delete(key []byte) {
+	if !x.locate(key) {
+		panic(ErrFormat)
+	}
+	x.drop()
+}
+
+// deleteAll removes the keys that begin with a number.
+func (x *index) deleteAll(number uint64) {
+	var b [numberSize]byte
+	prefix := appendNumber(b[:0], number)
+	for {
+		if _, _, ok := x.from(prefix, numberSize); !ok {
+			return
+		}
+		n := int64(0)
+		for leaf, off := x.at.leaf, x.at.off; off < len(leaf.b) && bytes.HasPrefix(leaf.keyAt(off), prefix); n++ {
+			_, _, off = leaf.bounds(off)
+		}
+		x.placed = false
+		x.remove(n)
+	}
+}
+
+// The parts of keys are big-endian, so that they are ordered as numbers are.
+const (
+	numberSize = 6 // of a group or a consumer
+	idKeySize  = numberSize + 16
+)
+
+func appendNumber(b []byte, n uint64) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(b, uint16(n>>32)), uint32(n))
+}
+
+// number decodes the result of appendNumber.
+func (d *streamDecoder) number() uint64 {
+	b := d.rest
+	if len(b) < numberSize {
+		panic(ErrFormat)
+	}
+	d.rest = b[numberSize:]
+	return uint64(binary.BigEndian.Uint16(b))<<32 | uint64(binary.BigEndian.Uint32(b[2:]))
+}
+
+// appendIDKey appends the key of a pending entry of a group or a consumer.
+func appendIDKey(b []byte, number uint64, id StreamID) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(appendNumber(b, number), id.Ms), id.Seq)
+}
+
+// idIn returns the ID in the result of appendIDKey.
+func idIn(key []byte) StreamID {
+	if len(key) != idKeySize {
+		panic(ErrFormat)
+	}
+	return StreamID{binary.BigEndian.Uint64(key[numberSize:]), binary.BigEndian.Uint64(key[numberSize+8:])}
+}
