@@ -20,7 +20,8 @@ import (
 // A script is one transaction on keys, like any command. It first runs while the keys are locked, as
 // most scripts are quick. A script leaves (replica.Txn.Leave) if it takes longer than quickTime, or calls
 // a command on all keys. It then runs again from the beginning, without locks, and others do not wait
-// for it. If the script is part of an EXEC, all of that runs again.
+// for it. If the script is part of an EXEC, all of that runs again. A script whose last runs were long leaves
+// before it begins: see habit.
 //
 // If a script uses a key that it has not declared, the transaction gets that too (replica.Txn.More). In a
 // cluster the key must be in the slot of the others. There a script that has left keeps the slot to itself.
@@ -47,7 +48,8 @@ type interpreter struct {
 	shared  datatype.Shared
 	replies [2]*resp.Writer
 	wrote   atomic.Bool
-	tracked bool // its declared keys are remembered
+	killed  atomic.Bool // by SCRIPT KILL
+	tracked bool        // its declared keys are remembered
 	began   time.Time
 	name    string // of the running function, or ""
 	only    bool   // the script may only read
@@ -76,13 +78,33 @@ func (c *call) runScript(s *script, n int) {
 		c.Fail(why)
 		return
 	}
+	if c.MayLeave() && s.habit.isLong() {
+		c.Txn.Leave()
+		return
+	}
 	if c.called == nil {
 		c.called = calledPool.Get().(*called)
 	}
 	c.called.reset()
 	c.called.messages = nil
 	all := &c.srv.admin.scripts
-	x := all.interpreter()
+	x, mark := all.interpreter(), c.W.Len()
+	x.prepare(c, s, n)
+	ended, err := x.execute(s.habit)
+	if !ended {
+		err = x.storeShared(err)
+	}
+	x.shared.Reset()
+	if len(x.messages) > 0 && !ended && err != errAgain && err != errChangesLost {
+		x.publish()
+	}
+	c.finishScript(s, err, mark)
+	x.clean()
+	all.release(x)
+}
+
+// prepare sets the interpreter up for a script with n keys among the arguments of c.
+func (x *interpreter) prepare(c *call, s *script, n int) {
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
 	x.wrote.Store(false)
 	x.handed = 0
@@ -91,44 +113,56 @@ func (c *call) runScript(s *script, n int) {
 	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.Args[3 : 3+n], Args: c.Args[3+n:], Host: x, Out: c.W,
 		Limit: quickTime, Late: errLeaving,
 		Seed: uint64(c.Wall.UnixNano())*0x9E3779B97F4A7C15>>16 ^ uint64(c.s.ID())} // the same when it runs again
-	mark := c.W.Len()
-	if !c.MayLeave() {
-		x.run.Limit, x.run.Late = cmp.Or(c.srv.Settings().ScriptTime, math.MaxInt64), errOvertime
-		if !c.Txn.Unlocked() {
-			x.run.Limit = min(x.run.Limit, shortTime)
-		}
+	if c.MayLeave() {
+		return
 	}
-	err := x.execute(!c.MayLeave())
-	if !x.state.Ended() {
-		err = x.storeShared(err)
+	x.run.Limit, x.run.Late = cmp.Or(c.srv.Settings().ScriptTime, math.MaxInt64), errOvertime
+	if !c.Txn.Unlocked() {
+		x.run.Limit = min(x.run.Limit, shortTime)
 	}
-	x.shared.Reset()
-	if len(x.messages) > 0 && !x.state.Ended() && err != errAgain && err != errChangesLost {
-		x.publish()
-	}
-	c.finishScript(s, err, mark)
-	if !x.state.Ended() {
-		x.clean()
-		all.release(x)
-	}
+	x.run.Cancel = &x.killed
+	x.killed.Store(false)
 }
 
-// execute runs the script. If long is true, SCRIPT KILL can end it.
-func (x *interpreter) execute(long bool) error {
-	if long {
-		running := &x.outer.srv.admin.scripts.running
-		running.add(x)
-		defer running.remove(x)
+// execute runs the script, and notes how long it took. ended says that it has not reached its end or an error of its own.
+func (x *interpreter) execute(h *habit) (ended bool, err error) {
+	if x.run.Cancel == nil {
+		err = x.state.Run(&x.run)
+		if !x.state.Ended() {
+			h.noteRun(false)
+		}
+		return x.state.Ended(), err
 	}
+	began := time.Now()
+	err = x.runKillable()
+	if x.killed.Load() { // the script may have returned before it looked
+		return true, lua.ErrKilled
+	}
+	if !x.state.Ended() {
+		h.noteRun(time.Since(began) > quickTime)
+	}
+	return x.state.Ended(), err
+}
+
+// runKillable runs the script so that SCRIPT KILL finds it.
+func (x *interpreter) runKillable() error {
+	running := &x.outer.srv.admin.scripts.running
+	running.add(x)
+	defer running.remove(x)
 	return x.state.Run(&x.run)
 }
+
+// keepCallReply is the largest buffer for the replies of commands that an interpreter keeps.
+const keepCallReply = 64 << 10
 
 // clean releases what the script has used.
 func (x *interpreter) clean() {
 	x.outer, x.run, x.messages = nil, lua.Run{}, nil
-	x.call = call{Call: datatype.Call{Keys: x.call.Keys[:0]}, pos: x.call.pos[:0]}
+	clear(x.call.Opened[:cap(x.call.Opened)])
+	x.call = call{Call: datatype.Call{Keys: x.call.Keys[:0], Opened: x.call.Opened[:0]}, pos: x.call.pos[:0]}
 	for i, w := range x.replies {
-		if cap(w.Bytes()) > keepArgs {
+		w.Restart(0)
+		if cap(w.Bytes()) > keepCallReply {
 			x.replies[i] = newCallWriter(w.Proto())
 		}
 	}

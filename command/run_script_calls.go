@@ -13,15 +13,9 @@ import (
 
 // Call implements lua.Host. It runs a command on the transaction of the script.
 func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) {
-	c, outer, w := &x.call, x.outer, x.replies[proto-2]
+	w := x.replies[proto-2]
 	w.Truncate(0)
-	keys, pos := c.Keys[:0], c.pos[:0]
-	*c = call{
-		Call: datatype.Call{W: w, Args: words, Env: outer.Env, Txn: outer.Txn, Keys: keys, Now: outer.Now, Wall: outer.Wall,
-			Database: x.database, InExec: true, InScript: true, Shared: &x.shared},
-		s: outer.s, cl: outer.cl, wk: outer.wk, srv: outer.srv, view: outer.view, pos: pos, tracks: outer.tracks,
-	}
-	c.collectEvents(outer.events)
+	c := x.newCall(w, words)
 	r, known := c.srv.table.lookup(words)
 	if refusal := x.refusal(r, known); refusal != "" {
 		w.Error(refusal)
@@ -54,6 +48,22 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		x.note(r, time.Since(x.began)-began, false)
 	}
 	return w.Bytes(), err
+}
+
+// newCall resets the interpreter's call to a command of the script.
+func (x *interpreter) newCall(w *resp.Writer, words [][]byte) *call {
+	c, outer := &x.call, x.outer
+	keys, pos, opened := c.Keys[:0], c.pos[:0], c.Opened[:0]
+	*c = call{} // then set each field, because a literal would be built elsewhere and copied
+	c.W, c.Args, c.Env = w, words, outer.Env
+	c.Txn, c.Now, c.Wall = outer.Txn, outer.Now, outer.Wall
+	c.Keys, c.pos, c.Opened = keys, pos, opened
+	c.Database, c.Shared = x.database, &x.shared
+	c.InExec, c.InScript = true, true
+	c.s, c.cl, c.wk = outer.s, outer.cl, outer.wk
+	c.srv, c.view, c.tracks = outer.srv, outer.view, outer.tracks
+	c.collectEvents(outer.events)
+	return c
 }
 
 // maxKept bounds the bytes of a script's writes and messages, which stay in memory until its end.

@@ -59,3 +59,48 @@ func TestScriptsDoNotStarve(t *testing.T) {
 		t.Errorf("the counter is %s, want %s", got, want)
 	}
 }
+
+// TestLongScriptsRunOnce checks that a script is no longer begun with locks once it is known to be long.
+func TestLongScriptsRunOnce(t *testing.T) {
+	var runs atomic.Int64
+	n := newGenericNodeOn(t, testEngine(), 2, func(s *Server) { s.log = slog.New(lineCounter{slog.DiscardHandler, &runs}) })
+	c := dialGeneric(t, n.addr)
+	const body = "redis.log(redis.LOG_WARNING, 'runs') for i = 1, 500000 do end return 7"
+	c.do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() "+body+" end)")
+	for _, words := range [][]string{{"EVAL", body, "1", "k"}, {"FCALL", "f", "1", "k"}} {
+		for range habitRuns {
+			c.do(words...)
+		}
+		runs.Store(0)
+		if reply := c.do(words...); reply != ":7" || runs.Load() != 1 {
+			t.Errorf("%s has run %d times, and replies %s", words[0], runs.Load(), reply)
+		}
+	}
+}
+
+// killer is a handler of a log that kills the running scripts at each line.
+type killer struct {
+	lineCounter
+	srv *Server
+}
+
+func (h killer) Handle(context.Context, slog.Record) error {
+	_, killed := h.srv.admin.scripts.running.kill()
+	h.lines.Add(int64(killed))
+	return nil
+}
+
+// TestKillIsNeverLost kills a script so shortly before its end that it does not look at the flag again.
+func TestKillIsNeverLost(t *testing.T) {
+	var killed atomic.Int64
+	n := newGenericNodeOn(t, testEngine(), 2, func(s *Server) { s.log = slog.New(killer{lineCounter{slog.DiscardHandler, &killed}, s}) })
+	c := dialGeneric(t, n.addr)
+	reply := c.do("EVAL", "for i = 1, 500000 do end cjson.encode(('x'):rep(1e5)) redis.log(redis.LOG_WARNING, 'kill') "+
+		"return redis.call('SET', KEYS[1], 1)", "1", "k")
+	if killed.Load() != 1 || !strings.Contains(reply, "Script killed") || c.do("EXISTS", "k") != ":0" {
+		t.Errorf("after %d kills the script replies %s", killed.Load(), reply)
+	}
+	if reply := c.do("EVAL", "for i = 1, 500000 do end return 7", "1", "k"); reply != ":7" {
+		t.Errorf("the next script replies %s", reply)
+	}
+}

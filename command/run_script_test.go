@@ -104,6 +104,18 @@ func TestScriptsAreAtomic(t *testing.T) {
 	}
 }
 
+// haveWritten reports whether a running script has called a command that writes.
+func (r *running) haveWritten() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for x := range r.all {
+		if x.wrote.Load() {
+			return true
+		}
+	}
+	return false
+}
+
 // TestScriptKill checks that a busy script delays nobody, and can be killed until it writes.
 func TestScriptKill(t *testing.T) {
 	notByCoordinator(t, "a long script keeps its slot to itself")
@@ -115,6 +127,9 @@ func TestScriptKill(t *testing.T) {
 		{"redis.call('set', KEYS[1], 'x')", "-UNKILLABLE ", "-ERR the script was ended, because it took too long\r\n"},
 	} {
 		busy.send("EVAL", tc.before+" while true do end", "1", "k")
+		for tc.before != "" && !n.srv.admin.scripts.running.haveWritten() { // until then it can be killed
+			other.do("PING")
+		}
 		kill := "-NOTBUSY "
 		for strings.HasPrefix(kill, "-NOTBUSY ") {
 			if got := other.do("GET", "k"); got != "$1\r\nv\r\n" {

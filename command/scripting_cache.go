@@ -20,6 +20,7 @@ type script struct {
 	code     *lua.Script
 	function string // the function to call, if this is a library
 	rules    rules
+	habit    *habit
 }
 
 // rules are what the flags of a script or a function say. Without a header, a script has no flags.
@@ -120,7 +121,7 @@ func (s *scripts) learn(text, sha []byte) (*script, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling script (new function): " + datatype.Clean([]byte(err.Error())))
 	}
-	x := &script{sha: string(sha), size: len(text), text: string(text), code: code}
+	x := &script{sha: string(sha), size: len(text), text: string(text), code: code, habit: new(habit)}
 	if header.Present {
 		x.rules = rulesOf(header.Flags)
 	}

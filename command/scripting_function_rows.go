@@ -53,7 +53,8 @@ func cmdFcall(c *call) {
 	}
 	for i := range library.functions {
 		if f := &library.functions[i]; strings.EqualFold(f.Name, string(c.Args[1])) {
-			c.runScript(&script{sha: f.Name, code: library.code, function: f.Name, rules: rulesOf(f.Flags)}, n)
+			s := script{sha: f.Name, code: library.code, function: f.Name, rules: rulesOf(f.Flags), habit: &library.habits[i]}
+			c.runScript(&s, n)
 			return
 		}
 	}

@@ -20,6 +20,7 @@ type library struct {
 	name, text string
 	code       *lua.Script
 	functions  []lua.Function
+	habits     []habit // of the functions
 }
 
 // libraries are those of a server. A library never changes.
@@ -180,7 +181,7 @@ func (s *scripts) compileLibrary(text string, host loader) (*library, error) {
 	case len(functions) == 0:
 		return nil, errors.New("No functions registered")
 	}
-	return &library{header.Name, text, code, functions}, nil
+	return &library{header.Name, text, code, functions, make([]habit, len(functions))}, nil
 }
 
 // addLibraries compiles libraries and adds them. policy says what happens to those that exist.

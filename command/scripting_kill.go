@@ -33,7 +33,7 @@ func (r *running) kill() (all, killed int) {
 	defer r.mu.Unlock()
 	for x := range r.all {
 		if !x.wrote.Load() {
-			x.state.Kill()
+			x.killed.Store(true)
 			killed++
 		}
 	}

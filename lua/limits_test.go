@@ -4,6 +4,7 @@ import (
 	"errors"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -228,5 +229,24 @@ func TestKillWhileCallsReturn(t *testing.T) {
 	err := s.Run(&Run{Script: script, Host: host, Limit: time.Hour})
 	if err != ErrKilled || host.lines > 2 {
 		t.Errorf("error %v after %d returns", err, host.lines)
+	}
+}
+
+// TestCancelBeforeStart checks that a script and a function see a flag that was set before they began.
+func TestCancelBeforeStart(t *testing.T) {
+	const loop = "for i = 1, 1e5 do end"
+	var cancel atomic.Bool
+	s := NewState()
+	for _, r := range []Run{
+		{Script: mustCompile(t, loop)},
+		{Script: mustCompile(t, "redis.register_function('f', function() "+loop+" end)"), Function: "f"},
+	} {
+		r.Host, r.Out, r.Limit, r.Cancel = new(testHost), resp.NewWriter(2, nil), time.Hour, &cancel
+		for _, want := range []error{ErrKilled, nil} {
+			cancel.Store(want != nil)
+			if err := s.Run(&r); err != want {
+				t.Errorf("function %q: error %v, want %v", r.Function, err, want)
+			}
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package lua
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/rldb/rldb/lua/internal/vm"
@@ -27,6 +28,9 @@ type Run struct {
 	Limit      time.Duration // ends the script after this time
 	Late       error         // what Run returns then
 	Seed       uint64        // of math.random
+	// Cancel ends the script with ErrKilled when it becomes true. Unlike Kill, it also works if that happens before the
+	// script begins. It may be nil.
+	Cancel *atomic.Bool
 }
 
 // Error is an error that a script has not caught. Text begins with a code, such as ERR.
@@ -74,7 +78,7 @@ func (s *State) Kill() { s.l.Kill() }
 // Run runs a script, and writes its result to r.Out. It returns an *Error if the script has failed,
 // and another error if something has ended it.
 func (s *State) Run(r *Run) error {
-	s.host = r.Host
+	s.host, s.l.Cancel = r.Host, r.Cancel
 	s.proto = 2
 	s.json = defaultJSON
 	s.random = random(r.Seed) & (1<<48 - 1)

@@ -28,6 +28,9 @@ type meter struct {
 	began  time.Duration
 	stop   error // why the script must end
 	killed atomic.Bool
+
+	// Cancel ends a script like Kill while it is true. Begin does not reset it. It may be nil.
+	Cancel *atomic.Bool
 }
 
 // origin is the start of the meters' clock.
@@ -85,7 +88,7 @@ func (m *Machine) spendOnLong(v Value) { m.Spend(stringSteps(v)) }
 // look ends the script if it was killed or its time is over.
 func (m *Machine) look() {
 	m.steps = stepsPerLook
-	if m.killed.Load() {
+	if m.killed.Load() || m.Cancel != nil && m.Cancel.Load() {
 		m.Stop(m.limits.Killed)
 	}
 	if time.Since(origin)-m.began > m.limits.Time {
