@@ -1,6 +1,7 @@
 package collection
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"runtime"
@@ -24,7 +25,7 @@ type common struct {
 	converted bool  // see Encoding
 	maxItems  int64 // see Limit
 	maxSize   int
-	body      []byte // memory for Body
+	body      []byte // from which it was opened
 }
 
 // The body of a small collection is its only page. That of a larger one is:
@@ -42,6 +43,7 @@ type common struct {
 //	..  the pages
 const (
 	bodyHead  = 25
+	treeHead  = 12
 	entrySize = 10
 )
 
@@ -49,6 +51,7 @@ const (
 func (c *common) open(body []byte) error {
 	s := &c.pages
 	s.reset()
+	c.body = body
 	c.converted = len(body) > 0 && body[0]&converted != 0
 	for _, t := range c.trees {
 		t.reset(s)
@@ -116,10 +119,12 @@ func (c *common) Append(b []byte) []byte {
 		return b
 	}
 	c.pages.write()
-	b = append(b, large|c.flags())
-	b = binary.LittleEndian.AppendUint64(b, c.pages.seed)
-	b = binary.LittleEndian.AppendUint64(b, c.pages.next)
-	b = binary.LittleEndian.AppendUint64(b, c.pages.name)
+	return c.appendLarge(b)
+}
+
+// appendLarge appends a body with several pages, after they were written.
+func (c *common) appendLarge(b []byte) []byte {
+	b = c.appendHead(b)
 	for _, t := range c.trees {
 		b = binary.LittleEndian.AppendUint64(b, uint64(t.n))
 		b = binary.LittleEndian.AppendUint32(b, uint32(len(t.root.b)))
@@ -131,6 +136,13 @@ func (c *common) Append(b []byte) []byte {
 	return c.pages.append(b)
 }
 
+func (c *common) appendHead(b []byte) []byte {
+	b = append(b, large|c.flags())
+	b = binary.LittleEndian.AppendUint64(b, c.pages.seed)
+	b = binary.LittleEndian.AppendUint64(b, c.pages.next)
+	return binary.LittleEndian.AppendUint64(b, c.pages.name)
+}
+
 // onePage reports whether the body is the root of the first tree.
 func (c *common) onePage() bool {
 	return !c.trees[0].root.has(branches) && c.trees[len(c.trees)-1].order != byKey
@@ -139,19 +151,45 @@ func (c *common) onePage() bool {
 // maxSpare bounds a buffer that a collection keeps for its next use, in bytes.
 const maxSpare = 8 << 10
 
-// Body is Append without a copy if the collection is small. The result is valid until the next Reset.
+// Body is Append without a copy if the collection is small, or if only pages outside of the body have changed. The
+// result is valid until the next Reset.
 func (c *common) Body() []byte {
-	root := &c.trees[0].root
-	if !c.pages.edited || !c.onePage() {
-		if cap(c.body) > maxSpare {
-			c.body = nil
+	root, s := &c.trees[0].root, &c.pages
+	if c.onePage() {
+		if !root.own {
+			return c.Append(s.mem.take(len(root.b))[:0])
 		}
-		c.body = c.Append(c.body[:0])
+		root.b[0] = root.b[0]&pageFlags | c.flags()
+		root.own = false
+		return root.b
+	}
+	s.write()
+	if c.sameBody() {
 		return c.body
 	}
-	root.b[0] = root.b[0]&pageFlags | c.flags()
-	root.own = false
-	return root.b
+	size := bodyHead
+	for _, t := range c.trees {
+		size += treeHead + len(t.root.b)
+	}
+	if s.name == 0 {
+		size += 4 + len(s.entries) + entrySize*len(s.changed()) + s.size()
+	}
+	return c.appendLarge(s.mem.take(size)[:0])
+}
+
+// sameBody reports whether appendLarge would return the body from which the collection was opened.
+func (c *common) sameBody() bool {
+	var head [bodyHead]byte
+	rest, same := bytes.CutPrefix(c.body, c.appendHead(head[:0]))
+	for _, t := range c.trees {
+		root := t.root.b
+		if !same || len(rest) < treeHead+len(root) || binary.LittleEndian.Uint64(rest) != uint64(t.n) ||
+			binary.LittleEndian.Uint32(rest[8:]) != uint32(len(root)) {
+			return false
+		}
+		rest, same = bytes.CutPrefix(rest[treeHead:], root) // quick if it is the same memory
+	}
+	return same && c.pages.name != 0 && len(rest) == 0
 }
 
 // flags returns the flags of a body that are not those of its page.

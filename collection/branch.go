@@ -1,9 +1,6 @@
 package collection
 
-import (
-	"encoding/binary"
-	"sort"
-)
+import "encoding/binary"
 
 // The items of a branch are its children, the pages below it. The key of a child is a separator:
 // it is not greater than the separators of all items below the child, and greater than those of all
@@ -69,6 +66,13 @@ func (p *page) count() int64 {
 
 // countBefore returns the number of items below the children before an offset.
 func (p *page) countBefore(off int) (sum int64) {
+	if b := p.b; p.has(sameLengths) && b[4] == childSize {
+		size := int(b[3]) + childSize
+		for end := pageHead + size; end <= off; end += size {
+			sum += int64(binary.LittleEndian.Uint64(b[end-8:end]) >> 16)
+		}
+		return sum
+	}
 	for at := pageHead; at < off; {
 		var n int64
 		_, n, at = p.child(at)
@@ -80,24 +84,8 @@ func (p *page) countBefore(off int) (sum int64) {
 // childFor returns the offset of the last child for which after returns false. after says whether a
 // child contains only items after the wanted place. It is not called for the first child.
 func (p *page) childFor(after func(separator []byte) bool) int {
-	if p.has(sameLengths) {
-		k, size := int(p.b[3]), int(p.b[3])+int(p.b[4])
-		return pageHead + size*sort.Search(p.len()-1, func(i int) bool {
-			off := pageHead + (i+1)*size
-			return after(p.b[off : off+k])
-		})
-	}
-	off := pageHead
-	for {
-		_, _, next := p.bounds(off)
-		if next == len(p.b) {
-			return off
-		}
-		if k, v, _ := p.bounds(next); after(p.b[k:v]) {
-			return off
-		}
-		off = next
-	}
+	off, _ := p.firstAfter(p.skip(pageHead, 1), func(separator, _ []byte) bool { return after(separator) })
+	return off
 }
 
 // hashChild is the size of an item of a branch in a tree by hash.

@@ -1,6 +1,9 @@
 package collection
 
-import "encoding/binary"
+import (
+	"bytes"
+	"encoding/binary"
+)
 
 // Pages stores the pages of large collections outside of their bodies, under the name of the
 // collection and the number of the page. Its methods may panic. Then the collections that use it
@@ -56,7 +59,10 @@ func (s *pages) write() {
 	case s.name != 0:
 		for _, p := range s.changed() {
 			p.own = false
-			s.store.Write(s.name, p.id, p.ref, p.b)
+			if p.b == nil || !bytes.Equal(p.b, p.was) { // the counts of a branch stay if an item moves below it
+				s.store.Write(s.name, p.id, p.ref, p.b)
+				p.was = nil
+			}
 		}
 	case s.edited && len(s.bytes) > 0, s.size() > mostInside:
 		name := s.store.Name()

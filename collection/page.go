@@ -16,6 +16,7 @@ import "encoding/binary"
 type page struct {
 	id    uint64 // its number. The root of a tree has 0
 	b     []byte // nil if the page was removed
+	was   []byte // b as it was read
 	ref   uint32 // see Pages
 	own   bool   // nothing else refers to b, so b may be changed in place
 	dirty bool   // it was changed since it was read
@@ -171,14 +172,7 @@ func (p *page) offset(i int) int {
 	if i == p.len() {
 		return len(p.b)
 	}
-	if p.has(sameLengths) {
-		return pageHead + i*(int(p.b[3])+int(p.b[4]))
-	}
-	off := pageHead
-	for ; i > 0; i-- {
-		_, _, off = p.bounds(off)
-	}
-	return off
+	return p.skip(pageHead, i)
 }
 
 // index returns the number of items before an offset.
@@ -194,57 +188,4 @@ func (p *page) index(off int) int {
 		_, _, at = p.bounds(at)
 	}
 	return i
-}
-
-// find returns the offset of the item with a key. If there is none, it returns the offset at which
-// to insert it: integers are ascending, other keys stay in the order of their insertion.
-func (p *page) find(key []byte) (off int, ok bool) {
-	b := p.b
-	switch {
-	case p.has(integers):
-		return p.findInteger(key)
-	case !p.has(sameLengths):
-		return p.findAmongLengths(key)
-	case int(b[3]) != len(key):
-		return len(b), false
-	case len(key) < 8:
-		for off = pageHead; off < len(b); off += len(key) + int(b[4]) {
-			if string(b[off:off+len(key)]) == string(key) {
-				return off, true
-			}
-		}
-		return len(b), false
-	}
-	// Most keys differ at their end, and comparing eight bytes is fast.
-	end := binary.LittleEndian.Uint64(key[len(key)-8:])
-	for at, size := pageHead+len(key), len(key)+int(b[4]); at <= len(b); at += size {
-		if binary.LittleEndian.Uint64(b[at-8:at]) == end && string(b[at-len(key):at]) == string(key) {
-			return at - len(key), true
-		}
-	}
-	return len(b), false
-}
-
-// findAmongLengths is find for a page without sameLengths.
-func (p *page) findAmongLengths(key []byte) (off int, ok bool) {
-	b, values, end := p.b, p.has(hasValues), uint64(0)
-	if len(key) >= 8 {
-		end = binary.LittleEndian.Uint64(key[len(key)-8:])
-	}
-	for off = pageHead; off < len(b); {
-		from, n := off+1, int(b[off])
-		size := n
-		if values {
-			from, size = off+2, n+int(b[off+1])
-		}
-		if n == 255 || values && b[off+1] == 255 {
-			k, v, next := p.bounds(off)
-			from, n, size = k, v-k, next-k
-		}
-		if n == len(key) && (n < 8 || binary.LittleEndian.Uint64(b[from+n-8:]) == end) && string(b[from:from+n]) == string(key) {
-			return off, true
-		}
-		off = from + size
-	}
-	return len(b), false
 }

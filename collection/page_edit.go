@@ -139,10 +139,6 @@ func (p *page) replace(off int, key, value []byte) {
 
 // remove removes n items from an offset on.
 func (p *page) remove(off, n int) {
-	end := off
-	for range n {
-		_, _, end = p.bounds(end)
-	}
-	p.splice(off, end-off, 0)
+	p.splice(off, p.skip(off, n)-off, 0)
 	p.setLen(p.len() - n)
 }

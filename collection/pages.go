@@ -93,7 +93,7 @@ func (s *pages) load(id uint64) *page {
 	if s.name != 0 {
 		b, ref := s.read(id)
 		p := s.take(id, b)
-		p.ref = ref
+		p.was, p.ref = b, ref
 		return p
 	}
 	n := len(s.entries) / entrySize
@@ -120,7 +120,7 @@ func (s *pages) loadWanted() {
 	s.store.ReadAll(s.name, s.wanted, s.stored)
 	for i, x := range s.stored {
 		p := s.take(s.wanted[i], x.Bytes)
-		p.ref = x.Ref
+		p.was, p.ref = x.Bytes, x.Ref
 		s.keep(p)
 	}
 	clear(s.stored)

@@ -59,7 +59,7 @@ type shelf[T any] struct {
 	used int // number of them that are lent
 }
 
-const keepCollections = 4 // of each type
+const keepCollections = 8 // of each type
 
 func (s *shelf[T]) full() bool {
 	for _, x := range s.kept[:s.used] {

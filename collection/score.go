@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
-	"sort"
 )
 
 // A score is stored with the highest byte first and without the zeros at its end, because small
@@ -109,65 +108,24 @@ func scoreBetween(a, b *item) []byte {
 // childOfScore returns the offset of the child of a branch to which a member with a score belongs.
 func (p *page) childOfScore(member []byte, score float64) int {
 	want := sortable(score)
-	after := func(separator []byte) bool {
+	off, _ := p.firstAfter(p.skip(pageHead, 1), func(separator, _ []byte) bool {
 		x := binary.BigEndian.Uint64(separator)
 		return x > want || x == want && bytes.Compare(separator[8:], member) > 0
-	}
-	if p.has(sameLengths) {
-		return p.childFor(after)
-	}
-	// This is childFor without calls, because most of the time of ZADD would be spent in them.
-	b, last := p.b, pageHead
-	_, _, off := p.bounds(last)
-	for off < len(b) {
-		k, v, next := off+2, off+2+int(b[off]), off+2+int(b[off])+childSize
-		if b[off] == 255 {
-			k, v, next = p.bounds(off)
-		}
-		if after(b[k:v]) {
-			break
-		}
-		last, off = off, next
-	}
-	return last
+	})
+	return off
 }
 
 // findScore returns the offset of a member with a score in a leaf, or where it would be inserted.
 func (p *page) findScore(member []byte, score float64) int {
-	before := func(m []byte, s float64) bool { return s < score || s == score && bytes.Compare(m, member) < 0 }
-	if p.has(sameLengths) {
-		return p.searchScore(before)
-	}
-	b, off := p.b, pageHead // as in childOfScore
-	for off < len(b) {
-		k, v, next := off+2, off+2+int(b[off]), off+2+int(b[off])+int(b[off+1])
-		if b[off] == 255 {
-			k, v, next = p.bounds(off)
-		}
-		if !before(b[k:v], readScore(b[v:next])) {
-			break
-		}
-		off = next
-	}
+	_, off := p.firstAfter(pageHead, func(key, value []byte) bool {
+		s := readScore(value)
+		return s > score || s == score && bytes.Compare(key, member) >= 0
+	})
 	return off
 }
 
 // searchScore returns the offset of the first member of a leaf for which before is false.
 func (p *page) searchScore(before func(member []byte, score float64) bool) int {
-	if p.has(sameLengths) {
-		k, size := int(p.b[3]), int(p.b[3])+int(p.b[4])
-		return pageHead + size*sort.Search(p.len(), func(i int) bool {
-			off := pageHead + i*size
-			return !before(p.b[off:off+k:off+k], readScore(p.b[off+k:off+size]))
-		})
-	}
-	off := pageHead
-	for off < len(p.b) {
-		k, v, next := p.bounds(off)
-		if !before(p.b[k:v:v], readScore(p.b[v:next])) {
-			break
-		}
-		off = next
-	}
+	_, off := p.firstAfter(pageHead, func(key, value []byte) bool { return !before(key, readScore(value)) })
 	return off
 }
