@@ -241,7 +241,8 @@ func TestCancelBeforeStart(t *testing.T) {
 		{Script: mustCompile(t, loop)},
 		{Script: mustCompile(t, "redis.register_function('f', function() "+loop+" end)"), Function: "f"},
 	} {
-		r.Host, r.Out, r.Limit, r.Cancel = new(testHost), resp.NewWriter(2, nil), time.Hour, &cancel
+		r.Host, r.Out = new(testHost), resp.NewWriter(2, nil)
+		r.Limit, r.Cancel = time.Hour, &cancel
 		for _, want := range []error{ErrKilled, nil} {
 			cancel.Store(want != nil)
 			if err := s.Run(&r); err != want {
