@@ -326,7 +326,7 @@ func (c *fdConn) borrow() []byte {
 		l.spareBytes -= cap(b)
 		return b
 	}
-	return make([]byte, 0, bufferSize)
+	return l.srv.buffers.get(bufferSize)
 }
 
 func (c *fdConn) giveBack(b []byte) {
@@ -336,7 +336,7 @@ func (c *fdConn) giveBack(b []byte) {
 		l.spareBytes += cap(b)
 		return
 	}
-	l.srv.dropped(b)
+	l.srv.recycle(b, false)
 }
 
 func (l *loop) halt() {

@@ -205,6 +205,6 @@ func (c *netConn) close() {
 }
 
 func (c *netConn) borrow() []byte    { return make([]byte, 0, minRead) }
-func (c *netConn) giveBack(b []byte) { c.s.srv.dropped(b) }
+func (c *netConn) giveBack(b []byte) { c.s.srv.recycle(b, false) }
 
 func nowMilli() int64 { return time.Now().UnixMilli() }

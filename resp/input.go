@@ -66,7 +66,7 @@ func (s *Session) dropInput() {
 	}
 }
 
-// recycle takes an input buffer that is no longer used.
+// recycle takes a buffer that is no longer used.
 func (s *Server) recycle(b []byte, mapped bool) {
 	switch {
 	case mapped && cap(b) >= largeBuffer:
@@ -179,10 +179,11 @@ const (
 	minRead    = 2 << 10
 )
 
-// bufferPool recycles input buffers of bufferSize, and of twice and four times that size. Most
-// sessions need a buffer only when the network has cut a command in two. This happens all the time
-// if values are about as large as a read.
-type bufferPool [3]sync.Pool
+// bufferPool recycles buffers for input and replies. Their sizes are the powers of two from bufferSize to 4 MB. A new
+// buffer must be cleared, causes page faults, and makes the collector run; that costs more than a large command itself.
+// Sessions hold buffers only while they have bytes in them, and the collector frees those that stay unused for two of
+// its cycles.
+type bufferPool [9]sync.Pool
 
 // poolIndex returns the index of the pool whose buffers hold n bytes, or len(bufferPool) if there
 // is none.

@@ -25,7 +25,7 @@ type Later struct {
 func (s *Session) Later(hold bool) *Later {
 	l := s.win.later()
 	l.s, l.at = s, len(s.w.buf)
-	l.w = Writer{buf: l.w.buf, proto: s.w.proto, max: s.w.max}
+	l.w = Writer{buf: l.w.buf, proto: s.w.proto, max: s.w.max, pool: s.w.pool}
 	s.laters = append(s.laters, l)
 	if hold {
 		s.hold = l

@@ -164,7 +164,7 @@ func (s *Session) init(srv *Server, tr transport, w Worker, win *window, remote,
 	s.worker = w
 	s.win = win
 	s.remote, s.local, s.unix = remote, local, unix
-	s.w.proto = 2
+	s.w.proto, s.w.pool = 2, &srv.buffers
 	s.scan.reset()
 	s.active.Store(s.created.UnixMilli())
 }

@@ -18,6 +18,7 @@ type Writer struct {
 	proto   int8 // 2 or 3
 	tooLong bool
 	max     int
+	pool    *bufferPool // from which buf grows; nil unless only the Writer refers to buf
 }
 
 // NewWriter returns a Writer for protocol version 2 or 3 that appends to buf.
@@ -114,6 +115,7 @@ func (w *Writer) Bulk(b []byte) {
 
 func (w *Writer) anyBulk(b []byte) {
 	if w.room(len(b) + 16) {
+		w.growFromPool(len(b) + 32)
 		if len(b) > copyStep {
 			w.largeBulk(b)
 			return
@@ -127,6 +129,17 @@ func (w *Writer) anyBulk(b []byte) {
 		}
 		w.buf = redcon.AppendBulk(w.buf, b)
 	}
+}
+
+// growFromPool makes room for n more bytes, if that takes a buffer of a size that the pool has.
+func (w *Writer) growFromPool(n int) {
+	need := len(w.buf) + n
+	if need <= max(cap(w.buf), bufferSize) || w.pool == nil || poolIndex(need) == len(w.pool) {
+		return
+	}
+	old := w.buf
+	w.buf = append(w.pool.get(need), old...)
+	w.pool.put(old)
 }
 
 // copyStep is the number of bytes that are copied at once. The scheduler cannot interrupt a copy,
