@@ -170,8 +170,8 @@ func (c *counts) rebuild(db *pebble.DB) error {
 	for ok := it.First(); ok; ok = it.Next() {
 		k, valid := parseKey(it.Key())
 		lazy := it.LazyValue()
-		if n := lazy.Len() - valueHead; valid && n >= 0 {
-			c.add(k.Slot, k.Space, 1, liveBytes(len(k.Name), n))
+		if valid { // also if the value is damaged: a slot without entries is never read
+			c.add(k.Slot, k.Space, 1, liveBytes(len(k.Name), lazy.Len()-valueHead))
 		}
 	}
 	return errors.Join(it.Error(), it.Close())

@@ -1,10 +1,11 @@
 // Package lsm is the engine for data that does not fit into memory. It is a log-structured merge tree,
 // cockroachdb's Pebble.
 //
-// The package owns the layout of entries in Pebble's key space (key.go), the goroutines that wait for
-// the disk (txn.go, writer.go), the time when the write-ahead log reaches the system and the disk
-// (sync.go, disk.go), the meaning of disk errors (health.go), and the number of entries of each slot
-// (counts.go). It must not know what a value or a [engine.Meta] means, or how a name maps to its slot.
+// The package owns the layout of entries in Pebble's key space (key.go, edit.go), the cache of values
+// (cache.go), the way of changes to Pebble (group.go, commit.go), the goroutines that wait for the disk
+// (txn.go, writer.go), the time when the write-ahead log reaches the system and the disk (sync.go, disk.go),
+// the meaning of disk errors (health.go), and the number of entries of each slot (counts.go).
+// It must not know what a value or a [engine.Meta] means, or how a name maps to its slot.
 //
 // # Durability
 //
@@ -24,8 +25,9 @@
 //
 // # Writes
 //
-// One goroutine executes all writes, in the order in which they were started. Those that wait together
-// share their reads and their commit (writer.go). Started reads and scans run in any order.
+// A write changes the cache, and joins the open group. The flusher commits each group as one batch. Try
+// executes a write if the cache knows its keys and no started write is waiting. One goroutine executes the
+// started writes in order (writer.go). Started reads and scans run in any order. docs/internals/lsm.md has more.
 //
 // # A full disk
 //
@@ -37,7 +39,7 @@
 //     between.
 //   - Other processes may fill the disk all the same. Then data of the log, and new logs, are kept in
 //     memory, writes to the MANIFEST wait, and Pebble retries tables. Nothing of that is acknowledged.
-//     Reads continue, except for keys that a call is writing. Once there is room, writes continue.
+//     Reads continue, except in slots that wait for a commit. Once there is room, writes continue.
 //   - A stop does not wait for room. If the MANIFEST waits, the process ends with a fatal line and status
 //     1. Like a kill, that loses nothing.
 //
@@ -46,12 +48,13 @@
 //
 // # Invariants
 //
-//   - A transaction holds the locks of its slots from its reads to its commit. The slots of a read, and
-//     of a round of writes, are locked in ascending order. Those that it asks for while it decides are
-//     locked without waiting, or else at the next attempt. No other lock is held while Pebble is called.
-//   - A commit gets its position after it is in Pebble's log, so any later sync covers it.
+//   - A transaction holds the locks of its slots from its reads until its changes are in the open group.
+//     Whoever waits for these locks takes them in ascending order. All others give up after a moment.
+//   - The order of locks is: slots, the committer, the cache. Pebble is never called with the cache locked.
+//   - A key stays in the cache until Pebble has its value. So Pebble is right about all other keys.
+//   - A position is the number of a group. Groups reach Pebble's log whole and in order.
 //   - Pebble never sees an error of its log. The wrapper keeps or drops the data, and the engine neither
 //     acknowledges it nor accepts further writes.
-//   - The counts in memory equal the entries in Pebble. They change under the lock of the slot, and are
+//   - The counts in memory equal the entries in Pebble and in the groups. They change under the lock of the slot, and are
 //     read from disk only after a clean stop.
 package lsm

@@ -20,7 +20,7 @@ type Engine struct {
 	log    *pebbleLog
 	health *health
 	disk   *disk
-	cache  *pebble.Cache
+	cache  *pebble.Cache // of blocks
 	lock   *pebble.Lock
 	format *engine.Format // of the directory
 	db     *pebble.DB
@@ -28,17 +28,22 @@ type Engine struct {
 	note   []byte // from the last process, or the one for the next process if noted is true
 	noted  bool
 
-	locks   locks
-	counts  counts
-	flusher *flusher
-	readers *engine.Pool
-	writers *engine.Pool
+	locks     locks
+	counts    counts
+	values    *valueCache
+	committer committer
+	tries     sync.Pool    // of *executor, for Try
+	started   atomic.Int64 // writes that were started and are not executed yet
+	flusher   *flusher
+	readers   *engine.Pool
+	writers   *engine.Pool
 
 	fsync   atomic.Value // engine.Fsync
 	setting sync.Mutex   // held by SetFsync, also while it waits for the disk
 
 	compactor compactor
 
+	reads   atomic.Int64                   // of single keys from Pebble
 	metrics atomic.Pointer[pebble.Metrics] // at most a second old, unless the disk is full
 	closed  atomic.Bool
 	running sync.WaitGroup  // for the keeper, the looker and the compactor
@@ -71,13 +76,16 @@ func Open(o Options) (*Engine, error) {
 	if err := e.open(); err != nil {
 		return nil, errors.Join(err, e.release())
 	}
-	e.flusher = newFlusher(e.flushLog)
-	e.readers, e.writers = engine.NewPool(o.Queue), engine.NewPool(o.Queue)
+	e.values = newValueCache(o.CacheBytes / 2)
+	e.committer.engine = e
+	e.tries.New = func() any { return e.newExecutor(false) }
+	e.flusher = newFlusher(func() engine.Position { return e.committer.commit(nil) }, e.flushLog)
+	e.readers, e.writers = engine.NewPool(o.Queue), engine.NewPool(o.Queue+1)
 	for range o.Workers {
-		r := &reader{fetcher: fetcher{engine: e}, held: held{locks: &e.locks, shared: true}}
-		e.readers.Serve(r.txn, r.scan)
+		x := e.newExecutor(true)
+		e.readers.Serve(func(t *engine.Txn) { x.execute(t) }, e.scan)
 	}
-	e.writers.Go(func() { newWriter(e, o.Workers).serve(e.writers) })
+	e.writers.Go(func() { newWriter(e).serve(e.writers) })
 	e.look()
 	e.keep()
 	e.disk.patient.Store(true)
@@ -169,6 +177,7 @@ func (e *Engine) pebbleOptions() *pebble.Options {
 		FS:                          e.disk,
 		Lock:                        e.lock,
 		Cache:                       e.cache,
+		Merger:                      merger,
 		Logger:                      e.log,
 		EventListener:               e.log.events(),
 		MemTableSize:                uint64(e.opts.MemtableBytes),
@@ -191,13 +200,10 @@ func (e *Engine) pebbleOptions() *pebble.Options {
 // Clean reports whether the last process has closed the engine, so that no data can be missing.
 func (e *Engine) Clean() bool { return e.clean }
 
-// Try returns false, because every transaction may have to read the disk.
-func (e *Engine) Try(*engine.Txn) bool { return false }
-
-// TryScan returns false, for the same reason.
+// TryScan returns false, because every scan may have to read the disk.
 func (e *Engine) TryScan(*engine.Scan) bool { return false }
 
-// Prefetch does nothing, because another goroutine will look up the keys.
+// Prefetch does nothing.
 func (e *Engine) Prefetch([]engine.Key, engine.Mode) {}
 
 // Note implements engine.Noter.
@@ -206,7 +212,7 @@ func (e *Engine) Note() []byte { return e.note }
 // SetNote implements engine.Noter.
 func (e *Engine) SetNote(note []byte) { e.note, e.noted = note, true }
 
-// InOrder implements engine.Ordered: see writer.
+// InOrder implements engine.Ordered: see writer and Try.
 func (e *Engine) InOrder() bool { return true }
 
 // Start queues t.
@@ -214,7 +220,7 @@ func (e *Engine) Start(t *engine.Txn) {
 	if t.Mode == engine.Read {
 		e.readers.Start(engine.Call{Txn: t})
 	} else {
-		e.writers.Start(engine.Call{Txn: t})
+		e.startWrite(t)
 	}
 }
 
@@ -225,11 +231,12 @@ func (e *Engine) StartScan(sc *engine.Scan) { e.readers.Start(engine.Call{Scan: 
 // durable: see the package's comment.
 func (e *Engine) Await(pos engine.Position, done func(error)) { e.flusher.await(pos, done) }
 
-// Flush has nothing to do, because each commit wakes the flusher. Await reports when it is done.
+// Flush leaves the work to the flusher, because Pebble may stall. Await reports when it is done.
 func (e *Engine) Flush() error {
 	if e.closed.Load() {
 		return engine.ErrClosed
 	}
+	e.flusher.wake.Send()
 	return nil
 }
 
@@ -262,6 +269,7 @@ func (e *Engine) Sync() error {
 }
 
 func (e *Engine) sync() error {
+	e.committer.commit(nil)
 	if err := e.flushLog(); err != nil {
 		return err
 	}

@@ -23,8 +23,9 @@ const (
 	noteKey   = "\xffnote"
 )
 
-// errShort means that Pebble has returned a key or value that this engine cannot have written.
-var errShort = errors.New("a key or value is cut short")
+// errShort means that Pebble has returned a key or value that this engine cannot have written. The merger
+// returns such a value for damaged edits.
+var errShort = errors.New("a key or value is cut short, or an edit does not fit its value")
 
 // keySize returns the length of Pebble's key for k.
 func keySize(k *engine.Key) int {
@@ -77,6 +78,14 @@ func parseKey(b []byte) (k engine.Key, ok bool) {
 	return k, k.Slot < engine.Slots
 }
 
+// valueSize returns the length of Pebble's value for a change that puts an entry.
+func valueSize(ch *engine.Change) int { return valueHead + len(ch.Head) + len(ch.Body) }
+
+// appendValue appends Pebble's value for a change that puts an entry.
+func appendValue(b []byte, ch *engine.Change) []byte {
+	return append(append(append(b, ch.Meta[:]...), ch.Head...), ch.Body...)
+}
+
 // parseValue returns the entry for a value of Pebble. The entry's value is a part of b, and never nil.
 func parseValue(b []byte) (e engine.Entry, ok bool) {
 	if len(b) < valueHead {
@@ -84,6 +93,6 @@ func parseValue(b []byte) (e engine.Entry, ok bool) {
 	}
 	e.Found = true
 	copy(e.Meta[:], b)
-	e.Value = b[valueHead:]
+	e.Value = b[valueHead:len(b):len(b)]
 	return e, true
 }

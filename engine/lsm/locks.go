@@ -1,36 +1,72 @@
 package lsm
 
 import (
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rldb/rldb/engine"
 )
 
 // slotLock guards the entries and counts of a slot, and the position of their last change.
 type slotLock struct {
-	sync.RWMutex
+	mu   sync.RWMutex
+	slow atomic.Int32 // number of goroutines that hold or want it, and may wait for the disk with it
 	last engine.Position
 }
 
-// locks are the locks of all slots. There is one for each slot, with all spaces, because a round of writes
-// holds many at once, and reads should rarely meet one of them. They are taken in ascending order, so that
-// transactions cannot deadlock.
-type locks [engine.Slots]slotLock
-
-// last returns the position of the last change to the slots of keys. They must be locked.
-func (l *locks) last(keys []engine.Key) (pos engine.Position) {
-	for i := range keys {
-		pos = max(pos, l[keys[i].Slot].last)
+// wait locks the slot for a goroutine that may wait for the disk. leave unlocks it.
+func (l *slotLock) wait(shared bool) {
+	l.slow.Add(1)
+	if shared {
+		l.mu.RLock()
+	} else {
+		l.mu.Lock()
 	}
-	return pos
 }
 
-// held has the locks that one goroutine holds for its transactions. Other goroutines may hold a shared lock
+func (l *slotLock) leave(shared bool) {
+	l.unlock(shared)
+	l.slow.Add(-1)
+}
+
+// maxYields bounds how often try lets other goroutines run.
+const maxYields = 200
+
+// try locks the slot if it is free. It waits a moment for a holder that does not use the disk, because that
+// costs less than to start the transaction.
+func (l *slotLock) try(shared bool) bool {
+	for range maxYields {
+		if shared && l.mu.TryRLock() || !shared && l.mu.TryLock() {
+			return true
+		}
+		if l.slow.Load() > 0 {
+			break
+		}
+		runtime.Gosched()
+	}
+	return false
+}
+
+func (l *slotLock) unlock(shared bool) {
+	if shared {
+		l.mu.RUnlock()
+	} else {
+		l.mu.Unlock()
+	}
+}
+
+// locks are the locks of all slots. There is one for each slot, with all spaces. Whoever waits for them takes
+// them in ascending order, so that transactions cannot deadlock.
+type locks [engine.Slots]slotLock
+
+// held has the locks that one goroutine holds for its transaction. Other goroutines may hold a shared lock
 // at the same time.
 type held struct {
 	locks  *locks
 	shared bool
+	waits  bool // the goroutine may wait for the disk, and for locks
 	slots  []uint16
 	has    [engine.Slots / 64]uint64 // a set of the same slots
 
@@ -42,15 +78,15 @@ type held struct {
 // others do and whatever it asks for.
 const maxMissed = 4
 
-// add adds the slots of keys to those that lock will lock.
-func (h *held) add(keys []engine.Key) {
+// lock locks the slots of keys, and those that the last attempt has missed. It returns false if it would have
+// to wait, but must not. The caller must call unlock in either case.
+func (h *held) lock(keys []engine.Key) bool {
+	if !h.waits {
+		return !slices.ContainsFunc(keys, func(k engine.Key) bool { return !h.try(k.Slot) })
+	}
 	for i := range keys {
 		h.slots = append(h.slots, keys[i].Slot)
 	}
-}
-
-// lock locks the slots that were added, and those that the last attempt has missed.
-func (h *held) lock() {
 	h.slots = append(h.slots, h.needed...)
 	if h.missed >= maxMissed {
 		for slot := range uint16(engine.Slots) {
@@ -60,25 +96,25 @@ func (h *held) lock() {
 	slices.Sort(h.slots)
 	h.slots = slices.Compact(h.slots)
 	for _, slot := range h.slots {
-		if h.shared {
-			h.locks[slot].RLock()
-		} else {
-			h.locks[slot].Lock()
-		}
+		h.locks[slot].wait(h.shared)
 		h.has[slot/64] |= 1 << (slot % 64)
 	}
+	return true
 }
 
-// try locks one more slot, if it is not locked yet. It never waits, because that could be a deadlock. If it
+// try locks one more slot, if it is not locked yet. It gives up soon, because waiting could be a deadlock. If it
 // returns false, lock will lock the slot.
 func (h *held) try(slot uint16) bool {
 	if h.has[slot/64]&(1<<(slot%64)) != 0 {
 		return true
 	}
 	l := &h.locks[slot]
-	if h.shared && !l.TryRLock() || !h.shared && !l.TryLock() {
+	if !l.try(h.shared) {
 		h.needed = append(append(h.needed[:0], h.slots...), slot)
 		return false
+	}
+	if h.waits {
+		l.slow.Add(1)
 	}
 	h.slots = append(h.slots, slot)
 	h.has[slot/64] |= 1 << (slot % 64)
@@ -88,10 +124,10 @@ func (h *held) try(slot uint16) bool {
 // unlock unlocks all slots. again says that a transaction must be attempted again.
 func (h *held) unlock(again bool) {
 	for _, slot := range h.slots {
-		if h.shared {
-			h.locks[slot].RUnlock()
+		if h.waits {
+			h.locks[slot].leave(h.shared)
 		} else {
-			h.locks[slot].Unlock()
+			h.locks[slot].unlock(h.shared)
 		}
 		h.has[slot/64] = 0
 	}
@@ -99,7 +135,7 @@ func (h *held) unlock(again bool) {
 	if cap(h.slots) > 4*engine.Slots {
 		h.slots = nil
 	}
-	if again {
+	if again && h.waits {
 		h.missed++
 	} else {
 		h.missed, h.needed = 0, h.needed[:0]

@@ -20,7 +20,8 @@ type Options struct {
 	Dir   string
 	Fsync engine.Fsync // FsyncEverySec
 
-	// CacheBytes is the size of the cache of blocks that were read: 64 MiB.
+	// CacheBytes is the size of the cache of blocks that were read: 64 MiB. The cache of values has half as
+	// much again.
 	CacheBytes int64
 	// MemtableBytes is the size of a table in memory: 16 MiB. Up to maxMemtables of them exist while
 	// they wait to be written.

@@ -93,10 +93,10 @@ func (s *stopped) Each(slot uint16, space uint8, visit func(engine.Key, engine.M
 
 // Get implements engine.Reader.
 func (s *stopped) Get(k engine.Key) (engine.Entry, error) {
-	e, closer, err := s.get(&k)
-	if closer != nil {
-		e.Value = bytes.Clone(e.Value)
-		err = errors.Join(err, closer.Close())
+	value, closer, err := s.load(&k)
+	if closer == nil {
+		return engine.Entry{}, err
 	}
-	return e, err
+	e, _ := parseValue(bytes.Clone(value))
+	return e, closer.Close()
 }

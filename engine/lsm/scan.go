@@ -8,21 +8,24 @@ import (
 
 // scan executes sc. As the interface promises, the slot is locked against changes until the visitor
 // ends the scan, also while the disk is read. Other reads continue.
-func (r *reader) scan(sc *engine.Scan) {
-	lock := &r.engine.locks[sc.Slot]
-	lock.RLock()
-	defer lock.RUnlock()
-	sc.Err = r.visit(sc)
+func (e *Engine) scan(sc *engine.Scan) {
+	lock := &e.locks[sc.Slot]
+	lock.wait(true)
+	defer lock.leave(true)
+	sc.Err = e.visit(sc)
 	if sc.Err != nil {
-		sc.Err = r.engine.health.readFailed(sc.Err)
+		sc.Err = e.health.readFailed(sc.Err)
 	}
 }
 
-func (r *reader) visit(sc *engine.Scan) error {
-	if r.engine.Len(sc.Slot, sc.Space) == 0 {
+func (e *Engine) visit(sc *engine.Scan) error {
+	if e.Len(sc.Slot, sc.Space) == 0 {
 		return nil
 	}
-	it, err := r.engine.db.NewIter(&pebble.IterOptions{
+	if uint64(e.locks[sc.Slot].last) > e.committer.stored.Load() { // the slot has dirty keys
+		e.committer.commit(nil)
+	}
+	it, err := e.db.NewIter(&pebble.IterOptions{
 		LowerBound: appendKey(nil, &engine.Key{Slot: sc.Slot, Space: sc.Space, Hash: sc.From}),
 		UpperBound: placeEnd(sc.Slot, sc.Space),
 	})
@@ -60,8 +63,8 @@ func (e *Engine) Drop(slot uint16, space uint8) error {
 		return err
 	}
 	lock := &e.locks[slot]
-	lock.Lock()
-	defer lock.Unlock()
+	lock.wait(false)
+	defer lock.leave(false)
 	if e.Len(slot, space) == 0 {
 		return nil
 	}
@@ -69,8 +72,9 @@ func (e *Engine) Drop(slot uint16, space uint8) error {
 	if err := b.DeleteRange(appendPlace(nil, slot, space), placeEnd(slot, space), nil); err != nil {
 		return err
 	}
-	e.commit(b)
+	lock.last = e.committer.commit(b)
 	e.counts.clear(slot, space)
-	lock.last = e.flusher.committed()
-	return b.Close()
+	e.values.drop(slot)
+	e.flusher.wake.Send()
+	return nil
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// UsedBytes returns the memory of the block cache and of the memtables. The latter may be a second old.
+// UsedBytes returns the memory of the caches and of the memtables. The latter may be a second old.
 func (e *Engine) UsedBytes() int64 {
-	used := e.cache.Size()
+	used := e.cache.Size() + e.values.bytes()
 	if m := e.metrics.Load(); m != nil {
 		used += int64(m.MemTable.Size + m.MemTable.ZombieSize)
 	}
@@ -73,6 +73,9 @@ func percent(hits, misses int64) int64 { return hits * 100 / max(hits+misses, 1)
 // figures returns what the engine counts itself.
 func (e *Engine) figures() []engine.Figure {
 	return []engine.Figure{
+		{Name: "lsm_value_cache_bytes", Value: e.values.bytes()},
+		{Name: "lsm_value_cache_misses", Value: e.reads.Load()},
+		{Name: "lsm_edits", Value: e.committer.edits.Load()},
 		{Name: "lsm_log_fsyncs", Value: e.disk.fsyncs.Load()},
 		{Name: "lsm_write_stalls", Value: e.log.stalls.Load()},
 		{Name: "lsm_write_stall_ms", Value: e.log.stallTime().Milliseconds()},

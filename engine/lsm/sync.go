@@ -9,17 +9,17 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// flusher makes commits as durable as the fsync setting promises, many at a time. It owns one
-// goroutine, which a commit or a call of await wakes. What is committed during a sync waits for the
-// next one.
+// flusher commits the staged changes, and makes them as durable as the fsync setting promises, many at a
+// time. It owns one goroutine, which Flush, Await, the writer and the keeper wake. What is staged during a
+// sync waits for the next one.
 type flusher struct {
-	sync func() error // makes everything durable that was committed before the call
+	commit func() engine.Position // gives everything to Pebble, and returns the last position
+	sync   func() error           // makes everything durable that was committed before the call
 
 	wake    engine.Signal
 	stop    chan struct{}
 	running sync.WaitGroup
 
-	commits atomic.Uint64 // the last position
 	durable atomic.Uint64 // everything up to this position is durable
 
 	mu      sync.Mutex // guards the fields below; not held during a sync or a callback
@@ -32,8 +32,8 @@ type waiter struct {
 	done func(error)
 }
 
-func newFlusher(sync func() error) *flusher {
-	f := &flusher{sync: sync, wake: engine.NewSignal(), stop: make(chan struct{})}
+func newFlusher(commit func() engine.Position, sync func() error) *flusher {
+	f := &flusher{commit: commit, sync: sync, wake: engine.NewSignal(), stop: make(chan struct{})}
 	f.running.Go(func() {
 		for {
 			select {
@@ -46,16 +46,6 @@ func newFlusher(sync func() error) *flusher {
 	})
 	return f
 }
-
-// committed returns the position of a commit that Pebble has in its log.
-func (f *flusher) committed() engine.Position {
-	pos := f.commits.Add(1)
-	f.wake.Send()
-	return engine.Position(pos)
-}
-
-// last returns the position of the last commit.
-func (f *flusher) last() engine.Position { return engine.Position(f.commits.Load()) }
 
 // reached reports whether everything up to pos is durable.
 func (f *flusher) reached(pos engine.Position) bool { return uint64(pos) <= f.durable.Load() }
@@ -79,10 +69,10 @@ func (f *flusher) await(pos engine.Position, done func(error)) {
 	f.wake.Send()
 }
 
-// round makes everything durable that is committed, and calls back those that wait for it. If the sync
+// round makes everything durable that is staged, and calls back those that wait for it. If the sync
 // fails, they get the error. Later callers wait for another round.
 func (f *flusher) round() {
-	target := f.commits.Load()
+	target := uint64(f.commit())
 	var err error
 	if target > f.durable.Load() {
 		err = f.sync()

@@ -1,72 +1,144 @@
 package lsm
 
-import (
-	"bytes"
-	"errors"
-	"io"
-
-	"github.com/cockroachdb/pebble/v2"
-
-	"github.com/rldb/rldb/engine"
-)
+import "github.com/rldb/rldb/engine"
 
 // maxBatch bounds the number of bytes that a transaction writes. Pebble's batches end at 4 GiB.
 const maxBatch = 3 << 30
 
-// reader is one goroutine that executes reads and scans, and the memory that it reuses.
-type reader struct {
+// executor executes one transaction after another, and has the memory that it reuses. Each reader has one, and so
+// has the writer. Try takes one from a pool.
+type executor struct {
 	fetcher
-	held held
+	held  held
+	bytes int // of the values that the transaction has read and written
 }
 
-// txn executes t.
-func (r *reader) txn(t *engine.Txn) {
+// newExecutor returns an executor. If waits is false, it waits neither for the disk nor for those who do.
+func (e *Engine) newExecutor(waits bool) *executor {
+	return &executor{fetcher: fetcher{engine: e}, held: held{locks: &e.locks, waits: waits}}
+}
+
+// Try executes t if the cache knows all keys that it needs. A write also needs room in the open group, and must
+// not overtake a started one.
+func (e *Engine) Try(t *engine.Txn) bool {
+	if e.closed.Load() || t.Mode != engine.Read && (e.started.Load() > 0 || e.backlogged()) {
+		return false
+	}
+	x := e.tries.Get().(*executor)
+	ended := x.execute(t)
+	e.tries.Put(x)
+	return ended
+}
+
+// backlogged reports whether the dirty keys have reached their bound.
+func (e *Engine) backlogged() bool { return e.values.dirty.Load() >= e.opts.round.dirty }
+
+// execute executes t. It returns false if it would have to wait, but must not. Nothing has changed then.
+func (x *executor) execute(t *engine.Txn) (ended bool) {
 	t.Prepare()
-	t.Err = r.engine.admit(t)
-	if t.Err != nil {
-		return
-	}
-	t.Source = r
-	for !r.try(t) {
-		t.Restart()
-	}
-}
-
-// try makes an attempt to execute t. It returns false if t must be attempted again. It keeps the slots of
-// the keys locked while it reads from the disk, so that t is atomic.
-func (r *reader) try(t *engine.Txn) (ended bool) {
-	r.held.add(t.Keys)
-	r.held.lock()
-	defer func() { r.held.unlock(!ended) }()
-	defer r.release()
-	_, t.Err = r.read(t)
+	t.Err = x.engine.admit(t)
 	if t.Err != nil {
 		return true
 	}
+	t.Source, x.held.shared = x, t.Mode == engine.Read
+	for {
+		ended = x.attempt(t)
+		if !ended {
+			t.Restart()
+		}
+		if ended || !x.held.waits {
+			t.Source = nil
+			return ended
+		}
+	}
+}
+
+// attempt returns false if t must be attempted again. It keeps the slots of the keys locked while it reads from
+// the disk, so that t is atomic.
+func (x *executor) attempt(t *engine.Txn) (ended bool) {
+	x.bytes = 0
+	defer func() {
+		x.release()
+		x.held.unlock(!ended)
+	}()
+	if !x.held.lock(t.Keys) {
+		return false
+	}
+	for i := range t.Keys {
+		var ok bool
+		t.Old[i], ok = x.read(t, &t.Keys[i], false)
+		if !ok {
+			return t.Err != nil
+		}
+	}
 	t.Step.Decide(t)
+	if t.StoresElsewhere() {
+		t.Upgrade()
+	}
 	if t.Again() {
 		return t.Err != nil
 	}
-	t.Pos = r.engine.position(t)
+	if t.Mode != engine.Read {
+		x.write(t)
+	}
+	t.Pos = x.engine.position(t)
 	return true
 }
 
 // Entry implements engine.Source.
-func (r *reader) Entry(t *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
-	return r.entry(t, &k, &r.held)
+func (x *executor) Entry(t *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+	if !x.held.try(k.Slot) {
+		return engine.Entry{}, false
+	}
+	return x.read(t, &k, true)
 }
 
 // Upgrade implements engine.Source.
-func (f *fetcher) Upgrade() error { return f.engine.format.Upgrade() }
+func (x *executor) Upgrade() error { return x.engine.format.Upgrade() }
+
+// read returns the entry of k, whose slot must be locked. If it returns false and t has no error, it would have
+// to wait. For detach, see fetch.
+func (x *executor) read(t *engine.Txn, k *engine.Key, detach bool) (e engine.Entry, ok bool) {
+	t.Pos = max(t.Pos, x.engine.locks[k.Slot].last)
+	value, ok := x.engine.known(k)
+	if !ok && x.held.waits {
+		value, t.Err = x.fetch(k, detach)
+		ok = t.Err == nil
+	}
+	x.bytes += len(value)
+	e, _ = parseValue(value)
+	return e, ok && (x.held.waits || x.bytes < engine.Large)
+}
+
+// write executes the changes of t, or sets its error.
+func (x *executor) write(t *engine.Txn) {
+	e := x.engine
+	var size int
+	size, t.Err = batchSize(t)
+	if t.Err != nil || size == 0 {
+		return
+	}
+	x.bytes += size
+	if x.held.waits && size >= e.values.largest {
+		t.Pos = e.committer.commitLarge(t, size)
+	} else {
+		t.Pos = e.values.stage(t)
+	}
+	for i := range t.New {
+		if changes(t, i) {
+			e.counts.change(&t.Keys[i], &t.Old[i], &t.New[i])
+			e.locks[t.Keys[i].Slot].last = t.Pos
+		}
+	}
+}
 
 // position returns the position that the caller of a transaction must wait for. A read also waits until
 // what it has read is durable. But while writes are refused, that may never happen, and reads continue.
 func (e *Engine) position(t *engine.Txn) engine.Position {
-	pos := min(max(t.Pos, e.locks.last(t.Keys)), e.flusher.last())
-	if e.flusher.reached(pos) || t.Mode == engine.Read && e.health.Refusal() != nil {
+	if t.Err != nil || e.flusher.reached(t.Pos) || t.Mode == engine.Read && e.health.Refusal() != nil {
 		return 0
 	}
-	return pos
+	return t.Pos
 }
 
 // admit returns an error if t must not run.
@@ -82,91 +154,18 @@ func (e *Engine) admit(t *engine.Txn) error {
 	return e.health.Refusal()
 }
 
-// fetcher reads entries, and keeps their memory until release.
-type fetcher struct {
-	engine  *Engine
-	key     []byte // the key that is being looked up
-	closers []io.Closer
-}
-
-// read fills t.Old, and returns the number of bytes of the values.
-func (f *fetcher) read(t *engine.Txn) (size int, err error) {
-	for i := range t.Keys {
-		old, closer, err := f.get(&t.Keys[i])
-		if closer != nil {
-			f.closers = append(f.closers, closer)
-		}
-		if err != nil {
-			return size, err
-		}
-		t.Old[i] = old
-		size += len(old.Value)
-	}
-	return size, nil
-}
-
-// get reads the entry of k. Its memory is valid until closer is closed, if that is not nil.
-func (f *fetcher) get(k *engine.Key) (e engine.Entry, closer io.Closer, err error) {
-	f.key = appendKey(f.key[:0], k)
-	b, closer, err := f.engine.db.Get(f.key)
-	if errors.Is(err, pebble.ErrNotFound) {
-		return e, nil, nil
-	}
-	if err != nil {
-		return e, nil, f.engine.health.readFailed(err)
-	}
-	e, ok := parseValue(b)
-	if !ok {
-		err = f.engine.health.readFailed(errShort)
-	}
-	return e, closer, err
-}
-
-// entry returns the entry of k to a transaction that asks for it while it decides. It copies the entry,
-// because a closer keeps a whole block in memory.
-func (f *fetcher) entry(t *engine.Txn, k *engine.Key, h *held) (engine.Entry, bool) {
-	if !h.try(k.Slot) {
-		return engine.Entry{}, false
-	}
-	t.Pos = max(t.Pos, h.locks[k.Slot].last)
-	e, closer, err := f.get(k)
-	if closer != nil {
-		e.Value = bytes.Clone(e.Value)
-		err = errors.Join(err, closer.Close())
-	}
-	t.Err = err
-	return e, err == nil
-}
-
-// release frees the memory of t.Old.
-func (f *fetcher) release() {
-	for i, c := range f.closers {
-		_ = c.Close() // read has seen its error already
-		f.closers[i] = nil
-	}
-	f.closers = f.closers[:0]
-	if cap(f.key) > keepBytes {
-		f.key = nil
-	}
-}
-
-// keepBytes is the size of the largest buffer for keys that is kept.
-const keepBytes = 64 << 10
-
 // batchSize returns about how many bytes the changes of t have, or 0 if there are none. If they are too
 // large, it stops counting there, and returns an error.
 func batchSize(t *engine.Txn) (size int, err error) {
 	for i := range t.New {
-		ch := &t.New[i]
-		if ch.Action == engine.Keep {
+		if !changes(t, i) {
 			continue
 		}
 		const head = 16 // of the batch or of an operation, at most
 		size += head + keySize(&t.Keys[i])
-		if ch.Action == engine.Put {
-			n := len(ch.Head) + len(ch.Body)
-			size += valueHead + n
-			if n > engine.MaxValue {
+		if ch := &t.New[i]; ch.Action == engine.Put {
+			size += valueSize(ch)
+			if len(ch.Head)+len(ch.Body) > engine.MaxValue {
 				return size, engine.ErrTooLarge
 			}
 		}
@@ -175,17 +174,4 @@ func batchSize(t *engine.Txn) (size int, err error) {
 		}
 	}
 	return size, nil
-}
-
-// commit commits a batch. Pebble may let it wait while the disk falls behind. If Pebble fails or panics
-// here, it cannot continue, so the process ends: see Options.Fatal.
-func (e *Engine) commit(b *pebble.Batch) {
-	defer func() {
-		if r := recover(); r != nil {
-			e.log.Fatalf("the log could not be written: %v", r)
-		}
-	}()
-	if err := b.Commit(pebble.NoSync); err != nil {
-		e.log.Fatalf("the log could not be written: %v", err)
-	}
 }

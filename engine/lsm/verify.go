@@ -76,7 +76,7 @@ func (v *verifier) options(lock *pebble.Lock) *pebble.Options {
 	l := &pebbleLog{log: slog.New(slog.DiscardHandler), fatal: func(error) {}, health: &health{}}
 	l.health.Log = l.log
 	return &pebble.Options{
-		FS: v.fs, Lock: lock, Logger: l, EventListener: l.events(),
+		FS: v.fs, Lock: lock, Logger: l, EventListener: l.events(), Merger: merger,
 		ReadOnly: true, ErrorIfNotExists: true,
 		FormatMajorVersion: pebble.FormatTableFormatV6,
 	}
@@ -168,6 +168,8 @@ func (v *verifier) keys(db *pebble.DB) error {
 		case k.Hash != engine.Hash(k.Name):
 			v.fault(v.dir, fmt.Errorf("the key %q of slot %d has the hash %x, not %x",
 				clip(k.Name), k.Slot, k.Hash, engine.Hash(k.Name)))
+		case len(b) == 0:
+			v.fault(v.dir, fmt.Errorf("an edit of key %q of slot %d does not fit its value", clip(k.Name), k.Slot))
 		case !valueOK:
 			v.fault(v.dir, fmt.Errorf("the value of key %q of slot %d is cut short", clip(k.Name), k.Slot))
 		}

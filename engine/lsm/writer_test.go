@@ -87,7 +87,7 @@ func TestStartedInOrder(t *testing.T) {
 		o.FS = vfs.NewMem()
 		o.round = bounds{
 			txns: rapid.IntRange(1, 30).Draw(t, "txns"), keys: rapid.IntRange(1, 40).Draw(t, "keys"),
-			bytes: rapid.Int64Range(0, 300).Draw(t, "bytes"), group: rapid.IntRange(1, 1000).Draw(t, "group"),
+			bytes: rapid.IntRange(0, 300).Draw(t, "bytes"), dirty: rapid.Int64Range(1, 1000).Draw(t, "dirty"),
 		}
 		e, err := Open(o)
 		if err != nil {
@@ -199,7 +199,7 @@ func TestRoundsShareCommits(t *testing.T) {
 	o := small("dir")
 	o.FS = vfs.NewMem()
 	e := opened(t, o)
-	before := e.flusher.commits.Load()
+	before := e.committer.stored.Load()
 	var done sync.WaitGroup
 	const all = 100
 	begin := startRound(t, e, func() {
@@ -211,7 +211,8 @@ func TestRoundsShareCommits(t *testing.T) {
 	})
 	begin()
 	done.Wait()
-	if n := e.flusher.commits.Load() - before; n != 1 {
+	must(t, e.Sync())
+	if n := e.committer.stored.Load() - before; n != 1 {
 		t.Errorf("%d writes that waited together needed %d commits", all, n)
 	}
 	for i := range all {
