@@ -97,6 +97,7 @@ const (
 type Change struct {
 	Action Action
 	Varies bool // the value will grow and shrink in small steps, so an engine may keep room for it
+	Cached bool // only for Put: the entry is a copy of data on disk, so the memory engine counts it apart
 	Meta   Meta
 	Use    Use // only for Put; zero keeps that of the old entry
 	Head   []byte

@@ -162,7 +162,7 @@ func (a *applier) Decide(t *engine.Txn) {
 	k, h := &a.key[0], &a.hint
 	if t.Old[0].Found {
 		a.e.removeLive(k, t.Old[0].Value)
-		a.e.mark(t.Old[0].Value)
+		a.e.mark(parseLocation(t.Old[0].Value))
 		t.New[0].Action = engine.Delete
 	}
 	if h.kind != kindPut {

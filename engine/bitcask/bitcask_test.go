@@ -45,9 +45,10 @@ func TestEngine(t *testing.T) {
 		options Options
 		inMem   bool // uses a memFS
 		started bool // the pool executes all transactions
+		edits   bool // the directory has their format
 	}{
 		"Disk":     {},
-		"Tiny":     {options: tiny(Options{Fsync: engine.FsyncAlways, TailBytes: 512, ReadPool: 2}), inMem: true},
+		"Tiny":     {options: tiny(Options{Fsync: engine.FsyncAlways, TailBytes: 512, ReadPool: 2, CacheBytes: 64 << 10}), inMem: true, edits: true},
 		"Borrowed": {options: tiny(Options{Fsync: engine.FsyncNo, ReadPool: 2, large: 1}), inMem: true, started: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -61,8 +62,11 @@ func TestEngine(t *testing.T) {
 					}
 					o.FS = disks[dir]
 				}
-				if test.started {
+				switch {
+				case test.started:
 					return started{open(t, o)}
+				case test.edits:
+					return openEdited(t, o)
 				}
 				return open(t, o)
 			}, enginetest.Caps{

@@ -11,8 +11,9 @@ import (
 type cache struct{ shards [cacheShards]cacheShard }
 
 const (
-	cacheShards = 16
-	cacheWays   = 4 // places for an entry in the table
+	maxReadCache = 16 << 20 // bytes of a cache
+	cacheShards  = 16
+	cacheWays    = 4 // places for an entry in the table
 	// cachedEntry is the size of the largest entry that is kept.
 	cachedEntry = 4 << 10
 	// cachedBytes is the memory for which a shard has one place in its table.

@@ -24,6 +24,7 @@ type script struct {
 	written int // steps acknowledged as written
 	durable int // steps acknowledged as durable
 	always  bool
+	edits   bool // the directory has their format
 	pos     engine.Position
 }
 
@@ -53,7 +54,7 @@ func (s *script) step(changes map[string]string) error {
 		for i := range t.New {
 			t.New[i] = engine.Change{Action: engine.Delete}
 			if v := changes[string(keys[i].Name)]; v != "" {
-				t.New[i] = engine.Change{Action: engine.Put, Head: []byte(v[:1]), Body: []byte(v[1:])}
+				t.New[i] = engine.Change{Action: engine.Put, Varies: s.edits, Head: []byte(v[:1]), Body: []byte(v[1:])}
 			}
 		}
 	})
@@ -99,6 +100,12 @@ func (s *script) drop(at enginetest.Place) error {
 // run executes some rounds of the script.
 func (s *script) run(e *Engine, rounds int) error {
 	s.e = e
+	if s.edits {
+		e.Advance()
+		if err := e.format.Upgrade(); err != nil {
+			return err
+		}
+	}
 	for i := range rounds {
 		value := fmt.Sprint("value ", len(s.after), strings.Repeat("x", i*37%300))
 		pair := fmt.Sprint("pair ", len(s.after))
@@ -107,7 +114,7 @@ func (s *script) run(e *Engine, rounds int) error {
 			{name: value},
 			{"left": pair, "right": pair, name: value + "again"},
 			{fmt.Sprint("key", (i+3)%7): ""},
-			{"gone": value}, {"gone": ""},
+			{"gone": value}, {"gone": value + "!"}, {"gone": ""},
 		}
 		for _, c := range changes {
 			if err := s.step(c); err != nil {
@@ -165,6 +172,10 @@ func (s *script) checkKilled(got map[string]string) error {
 // checkPowerLost checks the content after a power loss. Each key must have a value that it had since the
 // last durable step.
 func (s *script) checkPowerLost(got map[string]string) error {
+	if s.edits { // links make the log end at the first loss
+		s.written = s.durable
+		return s.checkKilled(got)
+	}
 	names := map[string]bool{}
 	for _, m := range append(s.after[s.durable:], got) {
 		for name := range m {
@@ -184,7 +195,7 @@ func (s *script) checkPowerLost(got map[string]string) error {
 }
 
 // TestCrash ends the script at every I/O call, with every fsync setting, by a kill and by a power loss.
-// Sometimes it ends the recovery, too.
+// Sometimes it ends the recovery, too. At every fourth call it also tries a directory without edits.
 func TestCrash(t *testing.T) {
 	for _, policy := range []engine.Fsync{engine.FsyncAlways, engine.FsyncEverySec, engine.FsyncNo} {
 		for _, power := range []bool{false, true} {
@@ -195,7 +206,10 @@ func TestCrash(t *testing.T) {
 				if testing.Short() && !soak() { // each call takes ten times as long with the race detector
 					stride = 8
 				}
-				for n := 1; crashAt(t, policy, power, n); n += stride {
+				for n := 1; crashAt(t, policy, power, true, n); n += stride {
+					if n%(4*stride) == 1 {
+						crashAt(t, policy, power, false, n)
+					}
 					if n >= everyCall && soak() {
 						n += rng.IntN(2*soakStep - 1)
 					}
@@ -237,13 +251,13 @@ func rounds() int {
 }
 
 // crashAt ends the script at the n-th call. It returns false if there are fewer calls.
-func crashAt(t *testing.T, policy engine.Fsync, power bool, n int) bool {
+func crashAt(t *testing.T, policy engine.Fsync, power, edits bool, n int) bool {
 	rng := rand.New(rand.NewPCG(uint64(n), 1))
 	fs := newMemFS()
 	fs.crashAt = n
 	o := tiny(Options{Dir: "data", FS: fs, Fsync: policy, ReadPool: 1, Log: slog.New(slog.DiscardHandler)})
-	o.SegmentBytes, o.large = 1<<10, 200
-	s := &script{now: map[string]string{}, after: []map[string]string{{}}, always: policy == engine.FsyncAlways}
+	o.SegmentBytes, o.large, o.CacheBytes = 1<<10, 200, int64(n%2)*3000
+	s := &script{now: map[string]string{}, after: []map[string]string{{}}, always: policy == engine.FsyncAlways, edits: edits}
 	e, err := Open(o)
 	if err == nil {
 		err = s.run(e, rounds())

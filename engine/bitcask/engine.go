@@ -1,6 +1,7 @@
 package bitcask
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"log/slog"
@@ -14,8 +15,8 @@ import (
 
 // Engine keeps entries in a log of segments, and the place of each value in an index in memory.
 //
-// Open starts these goroutines, and Close ends them: the syncer, the keeper, the scrubber, and the
-// pools.
+// Open starts these goroutines, and Close ends them: the syncer, the keeper, the evictor, the scrubber,
+// and the pools.
 type Engine struct {
 	opts Options
 	fs   FS
@@ -24,11 +25,12 @@ type Engine struct {
 
 	format *engine.Format // of the directory
 
-	// index has a location under each key. It also provides the locks: an entry is appended
+	// index has a location under each key, and the values that are resident. It also provides the locks: an entry is appended
 	// while the index has locked the slot of its key.
 	index    *memory.Engine
 	segments segments
 	cache    cache
+	hot      hotValues
 	wal      *wal
 	health   engine.Health
 	keeper   *keeper
@@ -49,7 +51,7 @@ type Engine struct {
 	ops     sync.Pool
 	readers *engine.Pool
 	writers *engine.Pool
-	quit    chan struct{}  // ends the keeper and the scrubber
+	quit    chan struct{}  // ends the keeper, the evictor and the scrubber
 	running sync.WaitGroup // for them
 	syncing sync.WaitGroup // for the syncer, which ends last
 }
@@ -62,7 +64,7 @@ var (
 
 // figures are counts for Stats.
 type figures struct {
-	merges, mergedBytes, scrubbed, scrubs, hintLoads, torn atomic.Int64
+	merges, mergedBytes, scrubbed, scrubs, hintLoads, torn, writtenBack atomic.Int64
 }
 
 // Open opens the engine of a directory, or creates a new one.
@@ -93,7 +95,8 @@ func load(o Options) (*Engine, error) {
 	e.ops.New = func() any { return new(op) }
 	e.readers, e.writers = engine.NewPool(o.ReadPool*queuePerRead), engine.NewPool(o.ReadPool*queuePerRead)
 	e.ledger.limit = o.SegmentBytes
-	e.cache.limit(max(o.CacheBytes, 0))
+	e.cache.limit(min(max(o.CacheBytes, 0)/8, maxReadCache))
+	e.hot.init(e.index, o)
 	e.keeper = newKeeper(e)
 	e.wal = &wal{
 		fs: o.FS, dir: o.Dir, limit: o.SegmentBytes, segments: &e.segments, ledger: &e.ledger, health: &e.health, log: o.Log,
@@ -109,6 +112,7 @@ func load(o Options) (*Engine, error) {
 func (e *Engine) start() {
 	e.syncing.Go(e.wal.syncLoop)
 	e.running.Go(e.keeper.run)
+	e.running.Go(e.evict)
 	if e.opts.ScrubBytesPerSecond > 0 {
 		e.running.Go(e.scrub)
 	}
@@ -194,7 +198,9 @@ func (e *Engine) Advanced() bool { return e.format.Edits() }
 func (e *Engine) UsedBytes() int64 { return e.indexBytes() + e.ledger.pending.Load() }
 
 // HeldBytes implements engine.Cache.
-func (e *Engine) HeldBytes() int64 { return e.index.HeldBytes() + e.marked.Load() }
+func (e *Engine) HeldBytes() int64 {
+	return e.index.HeldBytes() + e.hot.keyBytes.Load() + e.marked.Load()
+}
 
 // Use implements engine.Cache.
 func (e *Engine) Use(k engine.Key, touch engine.Toucher) (engine.Use, bool) {
@@ -202,7 +208,10 @@ func (e *Engine) Use(k engine.Key, touch engine.Toucher) (engine.Use, bool) {
 }
 
 // indexBytes returns the memory that grows with the number of keys.
-func (e *Engine) indexBytes() int64 { return e.index.UsedBytes() + e.marked.Load() }
+func (e *Engine) indexBytes() int64 {
+	_, cached := e.index.CachedBytes()
+	return max(e.index.UsedBytes()-cached, 0) + e.hot.keyBytes.Load() + e.marked.Load()
+}
 
 // Close makes everything durable, and leaves nothing to recover.
 func (e *Engine) Close() error {
@@ -213,9 +222,10 @@ func (e *Engine) Close() error {
 	e.readers.Stop()
 	e.writers.Stop()
 	e.running.Wait()
+	unchecked := e.unpin(e.segments.ordered())
 	close(e.wal.quit)
 	e.syncing.Wait()
-	err := e.health.Refusal()
+	err := cmp.Or(e.health.Refusal(), unchecked)
 	if err == nil {
 		err = e.finish()
 	}
@@ -269,7 +279,9 @@ func (e *Engine) Stats() engine.Stats {
 		{Name: "bitcask_segments", Value: int64(len(all))},
 		{Name: "bitcask_dead_bytes", Value: e.wal.deadBytes(all)},
 		{Name: "bitcask_tail_bytes", Value: e.ledger.pending.Load()},
-		{Name: "bitcask_cache_bytes", Value: e.cache.bytes()},
+		{Name: "bitcask_cache_bytes", Value: e.cache.bytes() + e.hot.bytes()},
+		{Name: "bitcask_dirty_bytes", Value: e.ledger.dirty.Load()},
+		{Name: "bitcask_written_back_bytes", Value: e.figures.writtenBack.Load()},
 		{Name: "bitcask_merges", Value: e.figures.merges.Load()},
 		{Name: "bitcask_merged_bytes", Value: e.figures.mergedBytes.Load()},
 		engine.Flag("bitcask_merge_behind", e.keeper.behind()),

@@ -8,13 +8,14 @@ import (
 
 // fetched is a value that was read from a location.
 type fetched struct {
-	loc     location
-	have    bool
-	segment *segment // kept open while loc must be read
-	value   []byte
-	err     error
-	buf     []byte
-	encoded [maxLocation]byte // the new location
+	loc      location
+	have     bool
+	fromFile bool     // and not from the tail
+	segment  *segment // kept open while loc must be read
+	value    []byte
+	err      error
+	buf      []byte
+	encoded  [maxLocation]byte // the new location
 }
 
 // fromTail copies the value from the tail if it is there. It copies a borrowed value only if borrowed
@@ -25,6 +26,7 @@ func (v *fetched) fromTail(w *wal, s *segment, k *engine.Key, borrowed bool) {
 		return
 	}
 	v.buf, v.have = w.fromTail(s, v.loc.off, int(n), v.buf, borrowed)
+	v.fromFile = false
 	if v.have {
 		v.value = v.buf[entryHeadSize+metaSize+nameSize(k):]
 	}
@@ -47,7 +49,7 @@ func (v *fetched) fromCache(c *cache, s *segment, k *engine.Key) bool {
 	if err != nil {
 		return false // reading the file reports the damage
 	}
-	v.value, v.have = value, true
+	v.value, v.have, v.fromFile = value, true, true
 	return true
 }
 
@@ -58,7 +60,7 @@ func (v *fetched) read(s *segment, k *engine.Key, cached bool) bool {
 		v.err = nil
 		return false
 	}
-	v.have = true
+	v.have, v.fromFile = true, true
 	return true
 }
 

@@ -33,6 +33,10 @@ const (
 	kindDelete             // removes a key
 	kindDrop               // removes all keys of a slot in a space
 	kindBatch              // the following entries are valid together or not at all
+
+	// Only directories of engine.FormatEdits have these kinds. They have a value, but no key: see appendHead.
+	kindEdits // changes values: a delta.List
+	kindLink  // says where the previous segment ends: see link
 )
 
 const (
@@ -43,6 +47,8 @@ const (
 	// spaceBit in the length of a name says that the space's number, one byte, is before the name. The
 	// length includes it. Without it, the entry is in space 0.
 	spaceBit = 1 << 30
+	// keyless in place of the length of a name says that the kind is kindEdits plus the number in place of the slot.
+	keyless = 1 << 31
 )
 
 // entryHead is the part of an entry that has a fixed size.
@@ -108,11 +114,13 @@ func (h *entryHead) markedLength() uint32 {
 }
 
 func (h *entryHead) valueBytes() int64 {
-	if h.kind == kindPut {
+	if h.kind.hasValue() {
 		return int64(h.value)
 	}
 	return 0
 }
+
+func (k kind) hasValue() bool { return k == kindPut || k > kindBatch }
 
 // mixOffset ties the head of an entry to its offset. It is valid nowhere else, so bytes within a
 // value can never pass for an entry.
@@ -123,8 +131,12 @@ func appendHead(b []byte, h *entryHead, seed uint32, off int64) []byte {
 	b = append(b, 0, 0, 0, 0)
 	b = binary.LittleEndian.AppendUint32(b, h.keyCRC)
 	b = binary.LittleEndian.AppendUint32(b, h.valCRC)
-	b = binary.LittleEndian.AppendUint16(b, uint16(h.kind)<<kindBits|h.slot)
-	b = binary.LittleEndian.AppendUint32(b, h.markedLength())
+	tag, name := uint16(h.kind)<<kindBits|h.slot, h.markedLength()
+	if h.kind > kindBatch {
+		tag, name = uint16(h.kind-kindEdits), keyless
+	}
+	b = binary.LittleEndian.AppendUint16(b, tag)
+	b = binary.LittleEndian.AppendUint32(b, name)
 	b = binary.LittleEndian.AppendUint32(b, h.value)
 	crc := crc32.Update(seed, castagnoli, b[from+4:]) ^ mixOffset(off)
 	binary.LittleEndian.PutUint32(b[from:], crc)
@@ -150,6 +162,10 @@ func parseHead(b []byte, seed uint32, off int64) (h entryHead, ok bool) {
 	if h.kind == kindBatch {
 		return h, true
 	}
+	if h.name == keyless {
+		h.kind, h.slot, h.name = kindEdits+kind(tag), 0, 0
+		return h, tag <= uint16(kindLink-kindEdits) && h.value <= engine.MaxValue
+	}
 	h.spaced, h.name = h.name&spaceBit != 0, h.name&^spaceBit
 	return h, h.name <= engine.MaxKey+1 && h.value <= engine.MaxValue
 }
@@ -162,12 +178,17 @@ type entry struct {
 	head []byte // the value is head followed by body
 	body []byte
 	off  int64
+
+	spoiled bool // the value gets a wrong checksum, because it is not the right one
 }
+
+// noKey is the key of the entries that have none.
+var noKey engine.Key
 
 // entryHead returns the head of the entry, without its CRCs.
 func (e *entry) entryHead() entryHead {
 	h := entryHead{kind: e.kind, slot: e.key.Slot, spaced: e.key.Space != 0, name: uint32(nameSize(e.key))}
-	if e.kind == kindPut {
+	if e.kind.hasValue() {
 		h.value = uint32(len(e.head) + len(e.body))
 	}
 	return h
@@ -180,11 +201,7 @@ func (e *entry) size() int64 {
 
 // appendEntry appends an entry for offset e.off.
 func appendEntry(b []byte, e *entry, seed uint32) []byte {
-	b = appendFront(b, e, seed)
-	if e.kind == kindPut {
-		b = append(b, e.body...)
-	}
-	return b
+	return append(appendFront(b, e, seed), e.body...)
 }
 
 // appendFront appends an entry without the body of its value.
@@ -192,7 +209,10 @@ func appendFront(b []byte, e *entry, seed uint32) []byte {
 	h := e.entryHead()
 	if e.kind == kindPut {
 		h.keyCRC = crc32.Update(0, castagnoli, e.meta[:])
-		h.valCRC = addCRC(crc32.Update(0, castagnoli, e.head), e.body)
+	}
+	h.valCRC = addCRC(crc32.Update(0, castagnoli, e.head), e.body)
+	if e.spoiled {
+		h.valCRC = ^h.valCRC
 	}
 	if h.spaced {
 		h.keyCRC = crc32.Update(h.keyCRC, castagnoli, []byte{e.key.Space})
@@ -269,10 +289,16 @@ func appendLocation(b []byte, l location) []byte {
 
 // parseLocation parses the result of appendLocation.
 func parseLocation(b []byte) location {
+	l, _ := splitLocation(b)
+	return l
+}
+
+// splitLocation parses the location at the start of a value of the index, and returns the rest.
+func splitLocation(b []byte) (location, resident) {
 	off, n := binary.Uvarint(b)
 	segment, m := binary.Uvarint(b[n:])
-	value, _ := binary.Uvarint(b[n+m:])
-	return location{off: int64(off), segment: uint32(segment), value: uint32(value)}
+	value, k := binary.Uvarint(b[n+m:])
+	return location{off: int64(off), segment: uint32(segment), value: uint32(value)}, b[n+m+k:]
 }
 
 // putSize returns the size of the entry of a put. name is the result of nameSize.

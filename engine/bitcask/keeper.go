@@ -10,13 +10,16 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// keeper is the goroutine that writes hint files and merges segments. Nobody else removes segments.
+// keeper is the goroutine that writes checkpoints and hint files, and merges segments. Nobody else removes segments.
 type keeper struct {
 	e    *Engine
 	wake engine.Signal
 	pace *pace
 
 	forced atomic.Bool // merge everything that wins something
+
+	checked    engine.Position // end of the log after the last checkpoint
+	replayFrom uint32          // the number in the file REPLAY; 0 if this process has not written it
 
 	changes atomic.Int64 // number of times that there was something new to look at
 	handled atomic.Int64 // value of changes for which there is nothing more to win
@@ -105,7 +108,7 @@ func (k *keeper) work() {
 		more, err = k.step()
 		if err != nil {
 			if !errors.Is(err, errQuit) {
-				k.e.log.Warn("merging or writing a hint file failed, and is tried again", "error", err)
+				k.e.log.Warn("merging or writing a checkpoint or hint file failed, and is tried again", "error", err)
 			}
 			return
 		}
@@ -118,6 +121,7 @@ func (k *keeper) step() (more bool, err error) {
 	if err := k.e.writeList(listable(all)); err != nil {
 		return false, err
 	}
+	unchecked := k.checkpoint(all) // other segments can be merged all the same
 	// This comes before the hint files, so that the space that is reserved for a merge is not reserved
 	// while they are written. The ledger knows their sizes already.
 	r, ok := k.next(all)
@@ -128,10 +132,10 @@ func (k *keeper) step() (more bool, err error) {
 		}
 	}
 	if !ok || errors.Is(failed, errQuit) {
-		return false, failed
+		return false, errors.Join(unchecked, failed)
 	}
 	if err := k.merge(r); err != nil {
-		return false, errors.Join(failed, err)
+		return false, errors.Join(unchecked, failed, err)
 	}
 	k.wakeWrites()
 	return true, nil

@@ -43,7 +43,10 @@ func (e *Engine) loadSegments(all []*segment) error {
 			return fmt.Errorf("bitcask: loading %s: %w", s.name, err)
 		}
 	}
-	return l.wait()
+	if err := l.wait(); err != nil {
+		return err
+	}
+	return e.replay(all)
 }
 
 // load reads a segment from its hint file, or from the segment itself if the hint file cannot be
@@ -85,13 +88,20 @@ func (l *loader) scan(s *segment, torn bool) error {
 		}
 		return l.add(s, it.hint())
 	})
-	lost := s.size.Load() - end
-	if err != nil || lost == 0 || l.e.readOnly {
+	if err != nil {
 		return err
 	}
-	l.e.log.Warn("cutting off the torn end of the log", "file", s.name, "offset", end, "bytes", lost)
-	l.e.figures.torn.Add(lost)
-	s.size.Store(end)
+	return l.e.cutTorn(s, end)
+}
+
+// cutTorn cuts a segment off at an offset. A read-only engine leaves the file as it is.
+func (e *Engine) cutTorn(s *segment, end int64) error {
+	lost := s.size.Swap(end) - end
+	if lost == 0 || e.readOnly {
+		return nil
+	}
+	e.log.Warn("cutting off the torn end of the log", "file", s.name, "offset", end, "bytes", lost)
+	e.figures.torn.Add(lost)
 	if err := s.file.Truncate(end); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ type wal struct {
 	segments *segments
 	ledger   *ledger
 	health   *engine.Health
+	format   *engine.Format
 	log      *slog.Logger
 	number   atomic.Uint32 // the highest number of a segment so far
 
@@ -33,6 +34,8 @@ type wal struct {
 	assess     func()        // makes the keeper look at the disk use, without waiting for it
 	wakeKeeper func()        // names or segments have become durable
 	borrowed   atomic.Int64  // chunks of the tail that refer to their callers' memory
+
+	linked atomic.Bool // see mayEdit
 
 	writing sync.Mutex // held during a write(2)
 
@@ -50,6 +53,8 @@ type wal struct {
 		dirty    []*segment // written to since their last fsync, in order
 		rotated  []*segment // complete, but not durable yet
 		named    bool       // a file was created since the last fsync of the directory
+
+		link link // for the start of the active segment, until it is appended
 
 		syncPoint engine.Position // end of the last sync point
 		synced    bool            // an fsync has covered it
@@ -98,7 +103,9 @@ func (w *wal) append(entries []entry, borrow bool) (*segment, engine.Position) {
 	for i := range entries {
 		h := entries[i].entryHead()
 		total += h.size()
-		hints += hintSize(&h)
+		if h.kind != kindEdits {
+			hints += hintSize(&h)
+		}
 	}
 	batch := entryHead{kind: kindBatch, name: uint32(len(entries)), value: uint32(total)}
 	if len(entries) > 1 {
@@ -111,6 +118,7 @@ func (w *wal) append(entries []entry, borrow bool) (*segment, engine.Position) {
 		w.rotate()
 	}
 	w.addSyncPoint()
+	w.addLink()
 	var c *chunk
 	if borrow {
 		m.tail = append(m.tail, chunk{segment: m.active, from: m.size, borrowed: entries, borrowedSize: total})
@@ -134,6 +142,8 @@ func (w *wal) append(entries []entry, borrow bool) (*segment, engine.Position) {
 		switch entries[i].kind {
 		case kindPut:
 			m.active.values.Add(1)
+		case kindEdits:
+			m.active.pinned.Store(true)
 		default:
 			m.active.markers.Add(entries[i].size())
 		}
@@ -154,6 +164,9 @@ func (w *wal) rotate() {
 	s.inLog, s.base = true, m.appended
 	w.segments.change(s, nil)
 	if m.active != nil {
+		if w.format.Edits() {
+			m.link = link{m.active.Number, m.size}
+		}
 		m.rotated = append(m.rotated, m.active)
 		w.unsettled.Store(int64(len(m.rotated)))
 		w.wake.Send() // because complete segments are synced at once
@@ -173,6 +186,13 @@ func (w *wal) openNumber() uint32 {
 		return w.mu.active.Number
 	}
 	return w.number.Load() + 1
+}
+
+// end returns the position after the last entry.
+func (w *wal) end() engine.Position {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.mu.appended
 }
 
 func newSalt() uint64 {

@@ -136,7 +136,7 @@ func (m *merger) copySegment(s *segment, p *pace) error {
 		if s.damaged.Load() {
 			return errDamaged
 		}
-		if it.kind == kindBatch || it.skipped || !m.needs(&it) {
+		if it.kind >= kindBatch || it.skipped || !m.needs(&it) {
 			continue
 		}
 		if err := m.copyItem(sc, &it); err != nil {
@@ -169,13 +169,15 @@ func (m *merger) Decide(t *engine.Txn) {
 	if h == nil {
 		return
 	}
-	if loc := parseLocation(t.Old[0].Value); !m.found || loc.segment != m.from.Number || loc.off != m.fromOff {
+	loc, r := splitLocation(t.Old[0].Value)
+	if !m.found || loc.segment != m.from.Number || loc.off != m.fromOff {
 		m.e.marked.Add(m.out.dead.set(h.off))
 		return
 	}
 	m.from.removeLive(len(h.name()), h.value)
 	m.out.addLive(len(h.name()), h.value)
 	t.New[0] = m.put(t.Old[0].Meta, location{off: h.off, segment: m.out.Number, value: h.value})
+	t.New[0].Body, t.New[0].Cached, t.New[0].Varies = r, r.is(), r.is()
 }
 
 // copyItem copies an item as it is, with a damaged value, too. Only its head depends on its place.

@@ -8,7 +8,7 @@ import (
 
 // Entry implements engine.Source. The index locks the slot of k, if it is not locked yet.
 //
-// Entry takes the value from the tail or from the page cache. If the value is only on disk, the
+// Entry takes the value from the index, the tail or the page cache. If the value is only on disk, the
 // transaction has to start again, because slots are locked now. After maxAttempts the value is read all
 // the same. So the number of attempts does not grow with the number of entries.
 func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok bool) {
@@ -22,9 +22,13 @@ func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok
 	if !ok || !old.Found {
 		return engine.Entry{}, ok
 	}
-	loc := parseLocation(old.Value)
-	s := o.dependOn(&k, loc)
+	loc, r := splitLocation(old.Value)
+	s := o.dependOn(&k, loc, r)
 	e = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
+	if r.is() && t.Mode != engine.MetaOnly {
+		t.Err, e.Value = r.err(&k), r.use()
+		return e, t.Err == nil
+	}
 	if t.Mode == engine.MetaOnly || loc.value == 0 {
 		return e, true
 	}
@@ -48,6 +52,7 @@ func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok
 	t.Err, e.Value = v.err, v.value
 	if v.err == nil {
 		o.seen.add(loc, v.value)
+		o.admission.note(&o.e.hot, &k, v)
 	}
 	return e, v.err == nil
 }
@@ -104,10 +109,10 @@ func (o *op) Ahead(keys func(yield func(engine.Key) bool)) {
 		if !ok {
 			return
 		}
-		if !old.Found {
+		loc, r := splitLocation(old.Value)
+		if !old.Found || r.is() {
 			continue
 		}
-		loc := parseLocation(old.Value)
 		s, n := o.e.segments.get(loc.segment), putSize(nameSize(&k), loc.value)
 		if _, ok := o.seen.values[loc]; !ok && loc.off+n <= s.size.Load() {
 			s.file.ReadAhead(loc.off, n)

@@ -29,8 +29,8 @@ type Options struct {
 	// ReadPool is the number of goroutines that read from the disk, and also of those that execute
 	// writes that must wait for it: 16. For each of them, 256 calls may wait.
 	ReadPool int
-	// CacheBytes is the memory for values that were read from files: 16 MiB. If it is negative, there is
-	// none.
+	// CacheBytes is the memory for values that were read or changed lately: 128 MiB. If it is negative, there
+	// is none, and every change writes its whole value.
 	CacheBytes int64
 
 	Log *slog.Logger // discards everything
@@ -55,7 +55,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.MergeBytesPerSecond = cmp.Or(o.MergeBytesPerSecond, 32<<20)
 	o.ScrubBytesPerSecond = cmp.Or(o.ScrubBytesPerSecond, 2<<20)
 	o.ReadPool = cmp.Or(o.ReadPool, 16)
-	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
+	o.CacheBytes = cmp.Or(o.CacheBytes, 128<<20)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.large = cmp.Or(o.large, engine.Large)
 	errs := []error{o.Fsync.Check()}

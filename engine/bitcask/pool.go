@@ -52,6 +52,14 @@ func (e *Engine) waitForRoom() error {
 		return err
 	}
 	e.keeper.wait()
+	return e.waitForLog()
+}
+
+// waitForLog waits until there is room in the tail, and few complete segments are not durable.
+func (e *Engine) waitForLog() error {
+	if err := e.health.Refusal(); err != nil {
+		return err
+	}
 	if e.wal.unsettled.Load() >= maxUnsettled {
 		return e.wal.sync()
 	}

@@ -120,7 +120,10 @@ func (p *prefetcher) Decide(t *engine.Txn) {
 		if !t.Old[i].Found {
 			continue
 		}
-		loc := parseLocation(t.Old[i].Value)
+		loc, r := splitLocation(t.Old[i].Value)
+		if r.is() {
+			continue
+		}
 		s, n := p.e.segments.get(loc.segment), putSize(nameSize(&t.Keys[i]), loc.value)
 		if n > cachedEntry || loc.off+n > s.size.Load() || p.e.cache.get(loc, nil) {
 			continue

@@ -1,8 +1,10 @@
 package bitcask
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 
 	"github.com/rldb/rldb/engine"
@@ -15,39 +17,60 @@ func Read(dir string, disk FS, f func(engine.Reader) error) (err error) {
 	if err != nil {
 		return err
 	}
-	if _, err := engine.CheckDir(o.FS, dir, Name, false); err != nil {
+	format, err := engine.CheckDir(o.FS, dir, Name, false)
+	if err != nil {
 		return err
 	}
 	lock, err := o.FS.Lock(filepath.Join(dir, engine.LockFile))
 	if err != nil {
 		return err
 	}
-	e := &Engine{opts: o, fs: o.FS, log: o.Log, lock: lock, index: memory.NewIndex(), readOnly: true}
-	e.problems.known = map[Problem]bool{}
+	e := newReadOnly(o, format, lock)
 	defer func() { err = errors.Join(err, e.release()) }()
-	c, err := inspect(o.FS, dir, false, e.report)
+	if err := e.loadReadOnly(); err != nil {
+		return err
+	}
+	return f(reader{e})
+}
+
+// newReadOnly returns an engine that has no log and no goroutines.
+func newReadOnly(o Options, format *engine.Format, lock io.Closer) *Engine {
+	e := &Engine{opts: o, fs: o.FS, log: o.Log, lock: lock, format: format, index: memory.NewIndex(), readOnly: true}
+	e.problems.known = map[Problem]bool{}
+	e.hot.init(e.index, o)
+	return e
+}
+
+// loadReadOnly builds the index as a start does, but changes no file.
+func (e *Engine) loadReadOnly() error {
+	c, err := inspect(e.fs, e.opts.Dir, false, e.report)
 	if err != nil {
 		return err
 	}
 	e.clean = c.clean
+	e.listed, _ = readList(e.fs, e.opts.Dir, true) // Verify reports a damaged one
+	err = c.findSynced()
+	if err == nil {
+		err = e.cutGaps(c)
+	}
+	if err != nil {
+		c.close()
+		return err
+	}
 	for _, s := range c.obsolete {
 		s.release()
 	}
+	return e.loadSegments(c.segments)
+}
+
+// findSynced finds out how much of each segment was durable.
+func (c *contents) findSynced() (err error) {
 	for _, s := range c.segments {
-		if s.mayBeTorn(c.clean) {
+		if s.mayBeTorn(c.clean) && err == nil {
 			s.synced, err = s.syncedTo()
-			if err != nil {
-				for _, s := range c.segments {
-					s.release()
-				}
-				return err
-			}
 		}
 	}
-	if err := e.loadSegments(c.segments); err != nil {
-		return err
-	}
-	return f(reader{e})
+	return err
 }
 
 // reader implements engine.Reader.
@@ -75,6 +98,10 @@ func (r reader) Get(k engine.Key) (engine.Entry, error) {
 	if err := g.try(engine.Read, k); err != nil || !g.entry.Found {
 		return engine.Entry{}, err
 	}
+	if g.resident.is() {
+		g.entry.Value = g.resident.value()
+		return g.entry, g.resident.err(&k)
+	}
 	s := r.e.segments.get(g.at.segment)
 	if s == nil {
 		return engine.Entry{}, fmt.Errorf("%w: segment %d is missing", engine.ErrCorrupt, g.at.segment)
@@ -87,13 +114,15 @@ func (r reader) Get(k engine.Key) (engine.Entry, error) {
 // getter finds the location of a key.
 type getter struct {
 	keyTxn
-	entry engine.Entry
-	at    location
+	entry    engine.Entry
+	at       location
+	resident resident // a copy
 }
 
 // Decide implements engine.Step.
 func (g *getter) Decide(t *engine.Txn) {
 	if old := &t.Old[0]; old.Found {
-		g.entry, g.at = engine.Entry{Found: true, Meta: old.Meta}, parseLocation(old.Value)
+		g.entry = engine.Entry{Found: true, Meta: old.Meta}
+		g.at, g.resident = splitLocation(bytes.Clone(old.Value))
 	}
 }

@@ -19,7 +19,7 @@ func (e *Engine) recover() error {
 	if err != nil {
 		return err
 	}
-	e.format = format
+	e.format, e.wal.format = format, format
 	c, err := inspect(e.fs, e.opts.Dir, true, e.report)
 	if err != nil {
 		return err
@@ -28,6 +28,9 @@ func (e *Engine) recover() error {
 	err = e.secure(c)
 	if err == nil {
 		err = e.checkList(c)
+	}
+	if err == nil {
+		err = e.cutGaps(c)
 	}
 	if err == nil {
 		err = e.tidy(c)

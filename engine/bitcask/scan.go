@@ -101,7 +101,9 @@ func (p *pager) Visit(k engine.Key, e engine.Entry) bool {
 func (p *pager) collect(k engine.Key, e engine.Entry) bool {
 	n := pageEntry{key: k}
 	n.key.Name = bytes.Clone(k.Name)
-	if s := p.load(&n.fetched, &n.key, e); !n.fetched.have {
+	if loc, r := splitLocation(e.Value); r.is() {
+		n.fetched.loc = loc // pass looks at it again
+	} else if s := p.load(&n.fetched, &n.key, e); !n.fetched.have {
 		s.refs.Add(1)
 		n.fetched.segment = s
 	}
@@ -110,10 +112,16 @@ func (p *pager) collect(k engine.Key, e engine.Entry) bool {
 	return len(p.page) < pageKeys && p.size < pageBytes && p.stuck < maxAttempts
 }
 
-// load takes the value of an entry from the tail, or, after maxAttempts pages in vain, from disk.
+// load takes the value of an entry from the index or the tail, or, after maxAttempts pages in vain, from disk.
+// A resident value is valid while the slot stays locked.
 func (p *pager) load(f *fetched, k *engine.Key, e engine.Entry) *segment {
-	f.loc = parseLocation(e.Value)
-	s := p.e.segments.get(f.loc.segment)
+	loc, r := splitLocation(e.Value)
+	s := p.e.segments.get(loc.segment)
+	f.loc = loc
+	if r.is() {
+		f.value, f.have, f.err = r.value(), true, r.err(k)
+		return s
+	}
 	f.fromTail(p.e.wal, s, k, p.stuck >= maxAttempts)
 	if !f.have && p.stuck >= maxAttempts {
 		f.read(s, k, false)
@@ -130,8 +138,9 @@ func (p *pager) pass(k engine.Key, e engine.Entry) bool {
 		return false
 	}
 	f := &p.page[p.next].fetched
-	if !f.have || !bytes.Equal(p.page[p.next].key.Name, k.Name) || f.loc != parseLocation(e.Value) {
-		f = &fetched{} // the entry is new or has changed
+	loc, r := splitLocation(e.Value)
+	if r.is() || !f.have || !bytes.Equal(p.page[p.next].key.Name, k.Name) || f.loc != loc {
+		f = &fetched{} // the entry is resident, new or has changed
 		p.load(f, &k, e)
 		if !f.have {
 			return false
@@ -171,7 +180,9 @@ func (d dropWatcher) Detached() {
 
 func (d dropWatcher) Freed(k engine.Key, e engine.Entry) {
 	d.e.removeLive(&k, e.Value)
-	d.e.mark(e.Value)
+	loc, r := splitLocation(e.Value)
+	d.e.mark(loc)
+	d.e.hot.leave(&k, r)
 }
 
 // Drop removes all entries of a slot in a space. It may wait for the disk.

@@ -31,7 +31,7 @@ type item struct {
 
 // hasHint reports whether a hint file lists the item.
 func (it *item) hasHint() bool {
-	return it.kind != kindBatch && (it.state == intact || it.state == badValue)
+	return it.kind < kindBatch && (it.state == intact || it.state == badValue)
 }
 
 func (it *item) hint() *hint {

@@ -23,6 +23,7 @@ func (p Problem) String() string {
 // problems remembers which problems were reported, so that each is counted and logged once.
 type problems struct {
 	count atomic.Int64
+	also  func(Problem) // gets them too; may be nil
 
 	mu    sync.Mutex       // guards known
 	known map[Problem]bool // only with File and Offset
@@ -43,6 +44,9 @@ func (e *Engine) report(p Problem) {
 		e.problems.known[at] = true
 	}
 	e.problems.count.Add(1)
+	if e.problems.also != nil {
+		e.problems.also(p)
+	}
 	e.log.Error("corrupt data", "file", p.File, "offset", p.Offset, "bytes", p.Size, "what", p.What)
 }
 

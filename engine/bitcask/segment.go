@@ -46,6 +46,9 @@ type segment struct {
 	settled atomic.Bool // the segment is complete and durable
 	damaged atomic.Bool // the key of some entry is unreadable, so the segment must stay as it is
 
+	pinned atomic.Bool // values may depend on its edits, so it must not be merged: see checkpoint
+	edited keyQueue    // the keys that it has made dirty
+
 	refs atomic.Int64 // readers that hold no lock, plus 1 for the table of segments
 }
 

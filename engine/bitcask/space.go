@@ -18,6 +18,8 @@ type ledger struct {
 	owed    atomic.Int64 // hint files that the segments of this process will get
 	reserve atomic.Int64 // what the running merge, or the next one, will still write
 	needed  atomic.Int64 // the part of complete segments for live data, when last computed
+	dirty   atomic.Int64 // the entries that dirty values will have
+	window  atomic.Int64 // size of the cache, once there are edits; otherwise 0
 }
 
 // marginShare is the part of a segment that is kept free for the small files of the directory, and
@@ -29,7 +31,11 @@ func (l *ledger) left() int64 {
 	// Bytes that move from one account to another are in both for a moment. They are read in the
 	// order in which they move, so none is missed.
 	pending, owed, reserve := l.pending.Load(), l.owed.Load(), l.reserve.Load()
-	allowed := max(2*l.live.Load(), l.needed.Load()*9/8) + 2*l.limit
+	live := l.live.Load()
+	allowed := max(2*live, l.needed.Load()*9/8) + 2*l.limit
+	if window := l.window.Load(); window > 0 {
+		allowed += (editsPerDirty+1)*min(live, window) - l.dirty.Load()
+	}
 	return allowed - l.disk.Load() - pending - owed - reserve - l.limit/marginShare
 }
 
@@ -88,7 +94,7 @@ func (b budget) hurry() bool  { return b.waste() > b.soft }
 // account returns the budget. live is the number of live bytes of the engine.
 func account(all []*segment, live, limit int64) (b budget) {
 	for _, s := range all {
-		if s.settled.Load() {
+		if s.settled.Load() && !s.pinned.Load() {
 			b.used += s.disk() + s.owed.Load()
 			b.needed += s.needed()
 		}
@@ -120,8 +126,8 @@ const (
 	fewFiles   = 8
 )
 
-// mayMerge reports whether a segment is complete and readable.
-func mayMerge(s *segment) bool { return s.settled.Load() && !s.damaged.Load() }
+// mayMerge reports whether a segment is complete and readable, and no value depends on its edits.
+func mayMerge(s *segment) bool { return s.settled.Load() && !s.damaged.Load() && !s.pinned.Load() }
 
 // reapable reports whether a merge of all[from:to] may remove delete markers. It may if no older
 // segment has a value that a marker hides: either the segment has no dead values, or a merge has

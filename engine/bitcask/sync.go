@@ -201,9 +201,7 @@ func (w *wal) await(pos engine.Position, durable bool, done func(error)) {
 
 // sync waits until everything that was appended is durable.
 func (w *wal) sync() error {
-	w.mu.Lock()
-	pos := w.mu.appended
-	w.mu.Unlock()
+	pos := w.end()
 	done := make(chan error, 1)
 	w.await(pos, true, func(err error) { done <- err })
 	return <-done

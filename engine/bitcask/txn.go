@@ -1,39 +1,52 @@
 package bitcask
 
-import "github.com/rldb/rldb/engine"
+import (
+	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/engine/delta"
+)
 
 // op executes a transaction of a caller by means of a transaction of the index, whose values are
 // locations.
 //
-// It first looks at the locations with the slots locked. If a value is in the tail, it has it at
+// It first looks at the locations with the slots locked. If a value is resident or in the tail, it has it at
 // once. Otherwise it unlocks the slots, reads the value from disk, and looks again: the value counts
 // only if the index still refers to the place that it was read from. So the op never waits for a
 // disk with a slot locked, unless others overwrite the keys again and again.
 type op struct {
 	atOnce
+	attempt
 	e      *Engine
-	t      *engine.Txn // the caller's
-	inner  engine.Txn  // the index's; op is its Step
-	values []fetched   // by key
-
-	mayWait bool // for a disk
-	locked  bool // may wait for a disk with the slots locked
-	missing bool // some values must be read
-	decided bool // t has ended
+	inner  engine.Txn // the index's; op is its Step
+	values []fetched  // by key
 
 	wanted    fetched // the value that t lacked while it decided: see Entry
 	wantedKey engine.Key
 	seen      seen
 
-	entries  []entry
-	borrowed bool  // the log refers to entries until giveBack is called
-	changed  []int // index of the key of each entry
+	entries     []entry
+	updates     []update
+	edits       delta.List
+	edit, heads []byte // memory
+
+	admission admission
+}
+
+// attempt is the part of an op that is cleared after each use.
+type attempt struct {
+	t *engine.Txn // the caller's
+
+	mayWait  bool // for a disk
+	locked   bool // may wait for a disk with the slots locked
+	missing  bool // some values must be read
+	decided  bool // t has ended
+	borrowed bool // the log refers to entries until giveBack is called
 }
 
 const (
-	maxAttempts = 4        // before an op reads with its slots locked
-	maxKept     = 64 << 10 // size of the largest buffer that is kept for the next use
-	maxKeptKeys = 1 << 10  // number of keys up to which an op is kept for the next use
+	maxAttempts   = 4         // before an op reads with its slots locked
+	maxKept       = 64 << 10  // size of the largest buffer that is kept for the next use
+	maxKeptValues = 256 << 10 // size of the buffers for values that are kept
+	maxKeptKeys   = 1 << 10   // number of keys up to which an op is kept for the next use
 )
 
 // atOnce is part of a Step for the index. The index executes all transactions in Try, so it never
@@ -125,21 +138,31 @@ func (e *Engine) newOp(t *engine.Txn) *op {
 // collected instead.
 func (e *Engine) freeOp(o *op) {
 	o.t.Source = nil
-	if len(o.values) > maxKeptKeys {
+	if len(o.admission.all) > 0 {
+		o.admission.run(e)
+	}
+	if len(o.values) > maxKeptKeys || max(cap(o.edit), cap(o.heads), cap(o.edits.Bytes())) > maxKept {
 		return
 	}
+	kept := 0
 	for i := range o.values {
 		v := &o.values[i]
 		buf := v.buf
-		if cap(buf) > maxKept || len(o.values) > 64 {
+		kept += cap(buf)
+		if kept > maxKeptValues {
 			buf = nil
 		}
 		*v = fetched{buf: buf}
 	}
 	clear(o.entries)
+	o.entries, o.updates, o.heads = o.entries[:0], o.updates[:0], o.heads[:0]
+	o.edits.Reset()
 	o.seen.reset()
-	inner := engine.Txn{Old: o.inner.Old, New: o.inner.New}
-	*o = op{inner: inner, values: o.values, entries: o.entries[:0], changed: o.changed[:0], seen: o.seen}
+	o.inner = engine.Txn{Old: o.inner.Old, New: o.inner.New}
+	o.attempt = attempt{}
+	if o.wanted.loc != (location{}) {
+		o.wanted, o.wantedKey = fetched{}, engine.Key{}
+	}
 	e.ops.Put(o)
 }
 
@@ -187,6 +210,7 @@ func (o *op) Decide(x *engine.Txn) {
 			return
 		}
 	}
+	own := len(o.values)
 	o.t.Step.Decide(o.t)
 	if o.t.StoresElsewhere() {
 		o.t.Upgrade()
@@ -195,6 +219,11 @@ func (o *op) Decide(x *engine.Txn) {
 	o.decided = !again || o.t.Err != nil
 	if !again && o.t.Mode != engine.Read {
 		o.commit(x)
+	}
+	for i := 0; i < own && o.decided; i++ {
+		if v := &o.values[i]; v.have && x.New[i].Action == engine.Keep {
+			o.admission.note(&o.e.hot, &o.t.Keys[i], v)
+		}
 	}
 }
 
@@ -207,8 +236,16 @@ func (o *op) look(i int, old *engine.Entry) {
 		return
 	}
 	o.t.Old[i] = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
-	loc := parseLocation(old.Value)
-	s := o.dependOn(&o.t.Keys[i], loc)
+	loc, r := splitLocation(old.Value)
+	s := o.dependOn(&o.t.Keys[i], loc, r)
+	if r.is() && o.t.Mode != engine.MetaOnly {
+		v.have, v.loc, v.err = false, location{}, r.err(&o.t.Keys[i])
+		o.t.Old[i].Value = r.use()
+		if o.t.Parts {
+			o.t.Old[i].Room = len(r.value())
+		}
+		return
+	}
 	if o.t.Mode == engine.MetaOnly || loc.value == 0 { // an empty value is not worth a read
 		v.err = nil
 		return
@@ -237,8 +274,12 @@ func (o *op) look(i int, old *engine.Entry) {
 }
 
 // dependOn makes t wait until the value at a location is as durable as a write, because its reply may
-// contain the value. It returns the value's segment.
-func (o *op) dependOn(k *engine.Key, loc location) *segment {
+// contain the value. It returns the value's segment, or nil if the value is dirty.
+func (o *op) dependOn(k *engine.Key, loc location, r resident) *segment {
+	if r.has(dirty) {
+		o.t.Pos = max(o.t.Pos, r.position())
+		return nil
+	}
 	s := o.e.segments.get(loc.segment)
 	if s.inLog {
 		end := loc.off + putSize(nameSize(k), loc.value)
@@ -274,84 +315,4 @@ func (o *op) fetch() bool {
 		o.e.doneReading(v)
 	}
 	return ok
-}
-
-// commit appends the changes to the log, and makes the index refer to them.
-func (o *op) commit(x *engine.Txn) {
-	total := o.collect(x)
-	if total > maxBatch {
-		o.t.Err = engine.ErrTooLarge
-		return
-	}
-	if len(o.entries) == 0 {
-		return
-	}
-	for _, i := range o.changed {
-		if old := &x.Old[i]; old.Found {
-			o.e.removeLive(&o.t.Keys[i], old.Value)
-		}
-	}
-	o.borrowed = o.mayWait && total >= o.e.opts.large
-	s, pos := o.e.wal.append(o.entries, o.borrowed)
-	o.t.Pos = pos
-	for n, i := range o.changed {
-		if old := &x.Old[i]; old.Found {
-			o.e.mark(old.Value)
-		}
-		ch, en := &o.t.New[i], &o.entries[n]
-		if ch.Action == engine.Delete {
-			x.New[i].Action = engine.Delete
-			continue
-		}
-		v := &o.values[i]
-		loc := location{off: en.off, segment: s.Number, value: uint32(len(ch.Head) + len(ch.Body))}
-		x.New[i] = engine.Change{Action: engine.Put, Meta: ch.Meta, Use: ch.Use, Head: appendLocation(v.encoded[:0], loc)}
-		o.e.addLive(s, &o.t.Keys[i], loc.value)
-	}
-}
-
-// collect converts the changes to entries, and returns their size. If one is too large, it returns
-// more than maxBatch.
-func (o *op) collect(x *engine.Txn) (total int64) {
-	for i := range o.t.New {
-		ch := &o.t.New[i]
-		en := entry{kind: kindPut, key: &o.t.Keys[i], meta: ch.Meta, head: ch.Head, body: ch.Body}
-		switch {
-		case ch.Action == engine.Put && len(ch.Head)+len(ch.Body) > engine.MaxValue:
-			return maxBatch + 1
-		case ch.Action == engine.Delete && x.Old[i].Found:
-			en = entry{kind: kindDelete, key: en.key}
-		case ch.Action != engine.Put:
-			continue
-		}
-		o.entries = append(o.entries, en)
-		o.changed = append(o.changed, i)
-		total += en.size()
-	}
-	return total
-}
-
-// mark marks the value at an encoded location as dead. The log already has the entry that replaces
-// it.
-func (e *Engine) mark(encoded []byte) {
-	loc := parseLocation(encoded)
-	if s := e.segments.get(loc.segment); s != nil {
-		e.marked.Add(s.dead.set(loc.off))
-	}
-}
-
-// addLive counts a value that the index refers to from now on.
-func (e *Engine) addLive(s *segment, k *engine.Key, value uint32) {
-	e.ledger.live.Add(int64(len(k.Name)+metaSize) + int64(value))
-	s.addLive(nameSize(k), value)
-}
-
-// removeLive undoes addLive for the value at an encoded location.
-func (e *Engine) removeLive(k *engine.Key, encoded []byte) {
-	loc := parseLocation(encoded)
-	e.ledger.live.Add(-int64(len(k.Name)+metaSize) - int64(loc.value))
-	// The entries of a dropped slot are freed after the drop, so a merge may have removed the segment.
-	if s := e.segments.get(loc.segment); s != nil {
-		s.removeLive(nameSize(k), loc.value)
-	}
 }

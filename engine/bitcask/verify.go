@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc64"
+	"io"
 	"path/filepath"
 	"slices"
 
@@ -27,7 +28,8 @@ func Verify(dir string, disk FS, report func(Problem)) (v Verified, err error) {
 	if disk == nil {
 		disk = OS()
 	}
-	if _, err := engine.CheckDir(disk, dir, Name, false); err != nil {
+	format, err := engine.CheckDir(disk, dir, Name, false)
+	if err != nil {
 		return v, err
 	}
 	lock, err := disk.Lock(filepath.Join(dir, engine.LockFile))
@@ -35,7 +37,11 @@ func Verify(dir string, disk FS, report func(Problem)) (v Verified, err error) {
 		return v, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
+	known := map[Problem]bool{} // only with File and Offset
 	fault := func(p Problem) {
+		if len(known) < maxKnown {
+			known[Problem{File: p.File, Offset: p.Offset}] = true
+		}
 		v.Faults++
 		report(p)
 	}
@@ -61,22 +67,51 @@ func Verify(dir string, disk FS, report func(Problem)) (v Verified, err error) {
 		fault(p)
 	}
 	for _, s := range c.segments {
-		if err := v.segment(s, disk, c.clean, fault); err != nil {
+		if err := v.segment(s, disk, c, list, fault); err != nil {
 			fault(Problem{File: s.name, What: err.Error()})
 		}
 	}
-	return v, nil
+	if c.clean || !format.Edits() {
+		return v, nil
+	}
+	return v, replayOnly(dir, disk, format, func(p Problem) {
+		if !known[Problem{File: p.File, Offset: p.Offset}] {
+			fault(p)
+		}
+	})
+}
+
+// replayOnly replays the edits of a locked directory as a start does, and reports those that cannot be applied.
+func replayOnly(dir string, disk FS, format *engine.Format, report func(Problem)) error {
+	o, err := Options{Dir: dir, FS: disk}.withDefaults()
+	if err != nil {
+		return err
+	}
+	e := newReadOnly(o, format, io.NopCloser(nil))
+	e.problems.also = report
+	if err := e.loadReadOnly(); err != nil {
+		report(Problem{File: dir, What: err.Error()})
+	}
+	return e.release()
 }
 
 // segment checks a segment, and that its hint file lists the same entries.
-func (v *Verified) segment(s *segment, disk FS, clean bool, report func(Problem)) (err error) {
+func (v *Verified) segment(s *segment, disk FS, c *contents, list []listed, report func(Problem)) (err error) {
 	v.Segments++
-	torn := s.mayBeTorn(clean)
+	torn := s.mayBeTorn(c.clean)
 	if torn {
 		s.synced, err = s.syncedTo()
 		if err != nil {
 			return err
 		}
+	}
+	gap, err := c.followsGap(s, list)
+	if gap {
+		v.Torn = append(v.Torn, Problem{File: s.name, Offset: headerSize, Size: s.size.Load() - headerSize, What: "torn end"})
+		s.size.Store(headerSize) // so that the link of the next segment is broken, too
+	}
+	if gap || err != nil {
+		return err
 	}
 	var inSegment, inHint checksum
 	damaged := false
@@ -84,6 +119,9 @@ func (v *Verified) segment(s *segment, disk FS, clean bool, report func(Problem)
 		if it.state != intact {
 			damaged = true
 			report(it.problem(s))
+		}
+		if it.kind == kindEdits {
+			v.Entries++
 		}
 		if !it.hasHint() {
 			return nil

@@ -43,6 +43,8 @@ type arena struct {
 	page        int
 	used        atomic.Int64 // bytes of touched pages, including those kept dirty, and of charged bookkeeping
 	charged     atomic.Int64 // that bookkeeping
+	cached      atomic.Int64 // bytes of cached entries
+	cachedRoom  atomic.Int64 // the same with the free objects between them
 	limit       int64        // bound for used; tests set it
 	unmapAtOnce bool         // large blocks are unmapped at once, not by unmapPending
 

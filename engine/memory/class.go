@@ -9,6 +9,7 @@ import "math/bits"
 //	tableClass(1) …            tables, by cells
 //	nodeClass                  index nodes
 //	bigClass                   entries too large for any class, each in a slab of its own
+//	bigClass+1 …               cached entries, by bytes: see engine.Change
 type class uint16
 
 const (
@@ -30,7 +31,7 @@ const (
 
 	nodeClass = class(entryClasses + tableClasses + 1)
 	bigClass  = nodeClass + 1
-	classes   = int(bigClass) + 1
+	classes   = int(bigClass) + 1 + entryClasses
 )
 
 // entryClass returns the class for an entry of n bytes. It is the smallest one that holds the
@@ -51,7 +52,7 @@ func tableClass(n int) class {
 	return class(entryClasses + step(n, tableSteps))
 }
 
-func (c class) isEntry() bool { return c <= entryClasses || c == bigClass }
+func (c class) isEntry() bool { return c <= entryClasses || c >= bigClass }
 func (c class) isTable() bool { return c > entryClasses && c < nodeClass }
 
 // cells returns the capacity of a table of class c.
@@ -63,6 +64,8 @@ func (c class) bytes() int {
 	switch {
 	case c <= entryClasses:
 		return minStep * units(int(c), entrySteps)
+	case c > bigClass:
+		return (c - bigClass).bytes()
 	case c < nodeClass:
 		return cellBytes * c.cells()
 	default:

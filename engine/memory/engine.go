@@ -112,6 +112,12 @@ func (e *Engine) HeldBytes() int64 {
 	return n
 }
 
+// CachedBytes returns the memory of the entries that were stored as Cached, which HeldBytes leaves out. used is their
+// part of UsedBytes. Such entries cannot be edited.
+func (e *Engine) CachedBytes() (held, used int64) {
+	return e.arena.cached.Load(), e.arena.cachedRoom.Load()
+}
+
 // Use implements engine.Cache.
 func (e *Engine) Use(k engine.Key, touch engine.Toucher) (u engine.Use, found bool) {
 	if e.closed.Load() {

@@ -41,7 +41,7 @@ func (r ref) index() int   { return int(r & (maxIndex - 1)) }
 // if and only if it has room and is not being emptied.
 type heap struct {
 	arena   *arena
-	held    atomic.Int64 // bytes of the live objects; it may be read without the lock
+	held    atomic.Int64 // bytes of the live objects that are not cached; it may be read without the lock
 	pages   []*slabPage  // slab i is pages[i/slabsToPage][i%slabsToPage]
 	areas   []*areaPage  // likewise
 	slabs   uint32       // number of slabs ever used, plus 1, because slab 0 is never used
@@ -130,9 +130,12 @@ func (h *heap) fits(r ref, n int, varies bool) bool {
 }
 
 // newEntry allocates an entry of n bytes.
-func (h *heap) newEntry(n int) (ref, error) {
-	c := entryClass(n)
-	if c != bigClass {
+func (h *heap) newEntry(n int, cached bool) (ref, error) {
+	switch c := entryClass(n); {
+	case c == bigClass:
+	case cached:
+		return h.alloc(bigClass + c)
+	default:
 		return h.alloc(c)
 	}
 	size := roundUp(n, h.arena.page)
@@ -144,6 +147,7 @@ func (h *heap) newEntry(n int) (ref, error) {
 	if err != nil {
 		return 0, err
 	}
+	h.area(newRef(i, 0)).cached = cached
 	return h.place(i), nil
 }
 
@@ -186,8 +190,12 @@ func (h *heap) place(i uint32) ref {
 	state := &h.classes[s.class]
 	index := s.take()
 	state.live++
-	h.held.Add(int64(s.size))
+	r := newRef(i, index)
+	h.counter(r).Add(int64(s.size))
 	if index >= int(s.carved) {
+		if h.area(r).cached {
+			h.arena.cachedRoom.Add(int64(s.size))
+		}
 		s.carved++
 		state.carved++
 		h.arena.touch(&s.block, (index+1)*int(s.size))
@@ -195,7 +203,15 @@ func (h *heap) place(i uint32) ref {
 	if s.full() && s.next != 0 {
 		h.removeFromRing(&state.room, i)
 	}
-	return newRef(i, index)
+	return r
+}
+
+// counter returns the sum of live bytes to which object r belongs.
+func (h *heap) counter(r ref) *atomic.Int64 {
+	if h.area(r).cached {
+		return &h.arena.cached
+	}
+	return &h.held
 }
 
 // free frees object r.
@@ -204,7 +220,7 @@ func (h *heap) free(r ref) {
 	s := h.slab(i)
 	state := &h.classes[s.class]
 	state.live--
-	h.held.Add(-int64(s.size))
+	h.counter(r).Add(-int64(s.size))
 	s.put(r.index())
 	switch {
 	case s.live == 0:
@@ -259,7 +275,7 @@ func (h *heap) addSlab(c class, size, span int) (uint32, error) {
 	s := h.slab(i)
 	had := cap(s.free)
 	s.init(c, size, b)
-	*h.area(newRef(i, 0)) = area{unsafe.Pointer(unsafe.SliceData(b.mem)), s.size}
+	*h.area(newRef(i, 0)) = area{unsafe.Pointer(unsafe.SliceData(b.mem)), s.size, c > bigClass}
 	h.arena.charge((cap(s.free) - had) * 8)
 	if c != bigClass {
 		h.addToRing(&h.classes[c].room, i)
@@ -272,6 +288,9 @@ func (h *heap) dropSlab(i uint32) {
 	s := h.slab(i)
 	state := &h.classes[s.class]
 	state.carved -= uint32(s.carved)
+	if h.area(newRef(i, 0)).cached {
+		h.arena.cachedRoom.Add(-int64(s.carved) * int64(s.size))
+	}
 	if s.next != 0 {
 		h.removeFromRing(&state.room, i)
 	}

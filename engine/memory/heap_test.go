@@ -20,7 +20,7 @@ func TestShrunkEntryKeepsItsObject(t *testing.T) {
 		want     bool
 	}{{1024, 1024, true}, {1024, 860, true}, {1024, 850, false}, {1024, 1025, false}, {192, 112, true}, {192, 111, false},
 		{120, 112, false}, {300_000, 280_000, false}} {
-		r, err := h.newEntry(x.from)
+		r, err := h.newEntry(x.from, false)
 		if err != nil || h.fits(r, x.to, true) != x.want || h.fits(r, x.to, false) != (x.from == x.to) {
 			t.Errorf("from %d to %d bytes: want %v; error %v", x.from, x.to, x.want, err)
 		}
@@ -32,7 +32,7 @@ func TestNextSize(t *testing.T) {
 	defer a.release()
 	h := heap{arena: a, slabs: 1}
 	for _, x := range []struct{ from, to, want int }{{200, 210, 256}, {256, 170, 192}, {200, 600, 600}, {600, 200, 200}, {90, 100, 100}} {
-		r, err := h.newEntry(x.from)
+		r, err := h.newEntry(x.from, false)
 		if got := h.nextSize(r, x.to); err != nil || got != x.want || h.nextSize(0, x.to) != x.to {
 			t.Errorf("from %d to %d bytes: %d, want %d; error %v", x.from, x.to, got, x.want, err)
 		}
@@ -53,7 +53,7 @@ func TestHeap(t *testing.T) {
 			"alloc": func(rt *rapid.T) {
 				n := sizes.Draw(rt, "size")
 				for range rapid.IntRange(1, min(50, 1+maxEntry/n)).Draw(rt, "n") {
-					r, err := h.newEntry(n)
+					r, err := h.newEntry(n, false)
 					if err != nil || !h.fits(r, n, false) || len(h.bytes(r)) < n || live[r] != 0 {
 						rt.Fatalf("object %x for %d bytes, error %v", r, n, err)
 					}

@@ -127,7 +127,8 @@ func (s *shard) apply(at location, k *engine.Key, ch *engine.Change) error {
 
 // inPlace reports whether a Put fits into the key's current object r, which is 0 if there is none.
 func (s *shard) inPlace(r ref, k *engine.Key, ch *engine.Change) bool {
-	return r != 0 && s.heap.fits(r, entrySize(len(k.Name), len(ch.Head)+len(ch.Body)), ch.Varies)
+	return r != 0 && s.heap.area(r).cached == ch.Cached &&
+		s.heap.fits(r, entrySize(len(k.Name), len(ch.Head)+len(ch.Body)), ch.Varies)
 }
 
 // stage writes a Put to a new object that nothing refers to yet. old is the key's current object, or 0.
@@ -136,7 +137,7 @@ func (s *shard) stage(old ref, k *engine.Key, ch *engine.Change) (ref, error) {
 	if ch.Varies {
 		n = s.heap.nextSize(old, n)
 	}
-	r, err := s.heap.newEntry(n)
+	r, err := s.heap.newEntry(n, ch.Cached)
 	if err != nil {
 		return 0, err
 	}

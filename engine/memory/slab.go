@@ -23,8 +23,9 @@ type slab struct {
 
 // area is the part of a slab that a look-up needs. Areas are kept apart from slabs, so that they take few cache lines.
 type area struct {
-	base unsafe.Pointer // start of block.mem
-	size uint32
+	base   unsafe.Pointer // start of block.mem
+	size   uint32
+	cached bool // its objects are cached entries
 }
 
 func (a *area) object(i int) unsafe.Pointer { return unsafe.Add(a.base, i*int(a.size)) }

@@ -214,7 +214,7 @@ func (e *Engine) stageLarge(k *engine.Key, ch *engine.Change) (ref, error) {
 	}
 	s := &e.shards[shardOf(k.Slot)]
 	s.mu.Lock()
-	r, err := s.heap.newEntry(size)
+	r, err := s.heap.newEntry(size, ch.Cached)
 	if err != nil {
 		s.mu.Unlock()
 		return 0, err
