@@ -23,6 +23,7 @@ type Files struct {
 type Live struct {
 	files   Files
 	current atomic.Pointer[Config]
+	shown   atomic.Pointer[shownTexts] // nil until Get is called
 
 	mu struct {
 		sync.Mutex
@@ -83,6 +84,11 @@ func (l *Live) Check(key string, f func(new *Config) error) {
 // table, ignoring case, each name once. A key with an alias appears under both names. If a pattern is a
 // name, the result has the caller's spelling.
 func (l *Live) Get(patterns ...string) [][2]string {
+	if len(patterns) == 1 {
+		if text, ok := l.texts()[patterns[0]]; ok {
+			return [][2]string{{patterns[0], text}}
+		}
+	}
 	var found [][2]string
 	for r := range rows(tableOf(l.Config())) {
 		for _, name := range []string{r.name, r.alias} {
@@ -92,6 +98,28 @@ func (l *Live) Get(patterns ...string) [][2]string {
 		}
 	}
 	return found
+}
+
+// shownTexts has the values of a configuration by name. It never changes.
+type shownTexts struct {
+	of     *Config
+	byName map[string]string
+}
+
+// texts returns the current values by name. INFO asks for several, and making the table costs more than the rest of it.
+func (l *Live) texts() map[string]string {
+	c := l.Config()
+	if s := l.shown.Load(); s != nil && s.of == c {
+		return s.byName
+	}
+	byName := map[string]string{}
+	for r := range rows(tableOf(c)) {
+		byName[r.name] = r.kind.text()
+		byName[r.alias] = r.kind.text()
+	}
+	delete(byName, "")
+	l.shown.Store(&shownTexts{c, byName})
+	return byName
 }
 
 // matchAny reports whether a pattern matches name, and how to spell the name.
