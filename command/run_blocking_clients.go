@@ -1,7 +1,6 @@
 package command
 
 import (
-	"container/list"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -27,13 +26,15 @@ type waits struct {
 	poll      func()      // see Server.poll; nil on a standalone node, and after stopPolling
 	pollTimer *time.Timer // of the latest poll
 	polling   bool        // a poll is due or running
+	joined    uint64      // the number of clients that have ever joined
 	blocked   int         // the number of clients in of whose later is set
 }
 
 // waiting is a blocked client. The lock of waits guards its fields.
 type waiting struct {
-	cl  *client
-	row *row // the command
+	cl   *client
+	row  *row   // the command
+	turn uint64 // how many clients have joined up to this one
 	// later is for the reply. It is nil while the command that blocks the client has not ended.
 	later    *resp.Later
 	timedOut func(*resp.Writer) // writes the reply after a timeout
@@ -53,7 +54,7 @@ type repeated struct {
 	keys   []engine.Key    // of the command
 	wishes []datatype.Wish // one for each key if it waits for streams, or else nil
 	upTo   engine.Position
-	in     []queuePosition // its places in queues
+	in     []waiter // its places in queues
 
 	// running says that the command is running, for the first time or again. If elements are added
 	// meanwhile where it waits, missed notes the place.
@@ -72,29 +73,6 @@ type place struct {
 
 func placeAt(k *engine.Key, kind record.Type) place { return place{k.Space, string(k.Name), kind} }
 
-// queue has the clients at a place, in the order in which they came.
-type queue struct {
-	at place
-	list.List
-	watchers []waitingNode
-
-	// idle is the number of commands that found nothing in the last poll. It is 0 if the next poll must not skip the
-	// place. skipped counts the polls since then.
-	idle, skipped int
-}
-
-// waiter is a client in a queue.
-type waiter struct {
-	*waiting
-	datatype.Wish
-}
-
-// queuePosition is the place of a client in a queue.
-type queuePosition struct {
-	q *queue
-	e *list.Element
-}
-
 // join adds a client whose command has not ended yet. It does nothing if the client has gone.
 func (w *waits) join(x *waiting) {
 	w.mu.Lock()
@@ -107,7 +85,8 @@ func (w *waits) join(x *waiting) {
 	}
 	w.of[x.cl.s.ID()] = x
 	if a := x.again; a != nil {
-		a.running = true
+		w.joined++
+		x.turn, a.running, a.in = w.joined, true, make([]waiter, 0, a.First)
 		for i := range a.First {
 			w.enqueue(x, i)
 		}
@@ -131,7 +110,7 @@ func (w *waits) queueAt(at place) *queue {
 
 // release removes a queue if nobody waits in it. The caller must hold mu.
 func (w *waits) release(q *queue) {
-	if q.Len() == 0 && len(q.watchers) == 0 {
+	if q.n == 0 && len(q.watchers) == 0 {
 		delete(w.queues, q.at)
 		w.awaited.Add(-1)
 	}
@@ -147,15 +126,15 @@ func (w *waits) has(x *waiting) bool {
 // enqueue adds a client to the queue of its i-th key. The caller must hold mu.
 func (w *waits) enqueue(x *waiting, i int) {
 	a := x.again
-	q := w.queueAt(placeAt(&a.keys[i], a.Kind))
-	if last := q.Back(); last != nil && last.Value.(waiter).waiting == x {
-		return // the command names the key twice
-	}
-	entry := waiter{waiting: x}
+	entry := waiter{waiting: x, q: w.queueAt(placeAt(&a.keys[i], a.Kind))}
 	if a.wishes != nil {
 		entry.Wish = a.wishes[i]
 	}
-	a.in = append(a.in, queuePosition{q, q.PushBack(entry)})
+	if last := entry.q.lineOf(entry.Source).last; last != nil && last.waiting == x {
+		return // the command names the key twice
+	}
+	a.in = append(a.in, entry) // it has room, so the waiters do not move
+	entry.q.add(&a.in[len(a.in)-1])
 }
 
 // block begins the wait of a client that has joined. It returns the places where the client has
@@ -269,8 +248,9 @@ func (w *waits) remove(x *waiting) {
 	if x.again == nil {
 		return
 	}
-	for _, t := range x.again.in {
-		t.q.Remove(t.e)
+	for i := range x.again.in {
+		t := &x.again.in[i]
+		t.q.remove(t)
 		w.release(t.q)
 	}
 }

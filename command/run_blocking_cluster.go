@@ -97,13 +97,13 @@ func (w *waits) due(most int, now time.Time) (places []place) {
 		}
 		q.watchers = slices.DeleteFunc(q.watchers, func(x waitingNode) bool { return x.polls > watchPolls })
 		w.release(q)
-		runs += min(q.Len(), max(q.idle, 1))
+		runs += min(q.n, max(q.idle, 1))
 	}
 	most = min(most, runs/pollRuns)
 	for _, q := range w.queues {
 		nextVisit := now.Add(time.Duration(most-q.skipped+1) * pollEvery) // one more, because polls take time
 		switch {
-		case q.Len() == 0:
+		case q.n == 0:
 		case q.idle > 0 && q.skipped < most && !q.timesOutBefore(nextVisit):
 			q.skipped++
 		default:
@@ -116,8 +116,7 @@ func (w *waits) due(most int, now time.Time) (places []place) {
 
 // timesOutBefore reports whether the wait of some client ends before t. The caller must hold the lock of waits.
 func (q *queue) timesOutBefore(t time.Time) bool {
-	for e := q.Front(); e != nil; e = e.Next() {
-		x := e.Value.(waiter)
+	for x := range q.all() {
 		if x.timer != nil && x.deadline.Before(t) {
 			return true
 		}
@@ -187,7 +186,7 @@ func (k *waker) ranInCluster() {
 		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN")
 		k.Idle, k.late, k.unsure = passes, false, true
 		if passes {
-			k.line = nil // the others would fail too. The next poll tries again
+			k.tried = len(k.line) // the others would fail too. The next poll tries again
 		}
 	}
 	if !k.Idle && !k.late {

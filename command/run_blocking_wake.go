@@ -20,17 +20,23 @@ import (
 // Two wakers never run the same command at the same time. The second one notes what the command
 // misses, and the first one runs it again.
 type waker struct {
-	srv   *Server
-	todo  []visit         // places that may have elements, in the order in which they got them
-	visit                 // the present one,
-	line  []waiter        // its clients that are still to be tried,
-	empty map[string]bool // and the wish.source of those that have found nothing there
-	then  func()          // called at the end; may be nil
+	srv  *Server
+	then func() // called at the end; may be nil
 
-	x    waiter // the client whose command is running
-	call call
-	txn  replica.Txn
-	out  *resp.Writer
+	todo []visit // places that may have elements, in the order in which they got them
+
+	visit             // the present one
+	line    []*waiter // its clients
+	tried   int       // the number of them that it has come to
+	until   uint64    // the turn of the last client that had joined when it began
+	starved bool      // a reader of the stream that is no consumer has found nothing
+
+	x      *waiter // the client whose command is running
+	call   call
+	txn    replica.Txn
+	out    *resp.Writer
+	keys   [4]int // memory for the call
+	opened [2]datatype.Opened
 
 	request coordinator.Call // in a cluster
 	unsure  bool             // the leader may not wake this node when elements arrive
@@ -79,9 +85,9 @@ func (s *Server) wakeAt(places []place, then func()) {
 func (s *Server) newWaker(then func()) *waker {
 	k, _ := s.waits.wakers.Get().(*waker)
 	if k == nil {
-		k = &waker{srv: s, empty: map[string]bool{}}
+		k = &waker{srv: s}
 	}
-	k.todo, k.then = k.todo[:0], then
+	k.then = then
 	return k
 }
 
@@ -110,7 +116,7 @@ func (w *waits) placesOf(t *replica.Txn) []place {
 	if t.Err() != nil || len(t.Marked()) == 0 {
 		return nil
 	}
-	keys := make([]engine.Key, 0, len(t.Marked()))
+	keys := make([]engine.Key, 0, 4)
 	for _, i := range t.Marked() {
 		keys = append(keys, t.KeyAt(i))
 	}
@@ -126,7 +132,7 @@ func (w *waits) placesAt(keys []engine.Key) (places []place) {
 	defer w.mu.Unlock()
 	for i := range keys {
 		for _, kind := range []record.Type{record.List, record.SortedSet, record.Stream} {
-			if q := w.queues[placeAt(&keys[i], kind)]; q != nil {
+			if q := w.queues[place{keys[i].Space, string(keys[i].Name), kind}]; q != nil {
 				places = append(places, q.at)
 			}
 		}
@@ -164,8 +170,9 @@ func (k *waker) run() {
 	if k.then != nil {
 		k.then()
 	}
-	k.then, k.x, k.line = nil, waiter{}, nil
+	k.then, k.x = nil, nil
 	k.visit, k.call, k.request = visit{}, call{}, coordinator.Call{}
+	clear(k.opened[:])
 	k.srv.waits.wakers.Put(k)
 }
 
@@ -183,25 +190,27 @@ func (k *waker) next() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for {
-		for len(k.line) > 0 {
-			x := k.line[0]
-			k.line = k.line[1:]
+		for k.tried < len(k.line) {
+			x := k.line[k.tried]
+			k.tried++
 			switch {
 			case w.of[x.cl.s.ID()] != x.waiting: // its wait has ended
-			case k.empty[x.Source]:
+				k.follow(x)
+			case k.starved && x.Source == "":
 			case x.again.running:
 				x.again.miss(k.at)
+				k.follow(x)
 			default:
 				x.again.running, x.again.trying, k.x = true, k.srv.coordinator != nil, x
 				return true
 			}
 		}
+		clear(k.line)
+		k.line, k.tried = k.line[:0], 0
 		if len(k.todo) == 0 {
 			return false
 		}
-		k.visit, k.todo = k.todo[0], k.todo[1:]
-		k.line = w.lineFor(k.visit)
-		clear(k.empty)
+		k.begin()
 		if q := w.queues[k.at]; q != nil && len(q.watchers) > 0 && k.why == elementsAdded {
 			others, q.watchers = append(others, queue{at: q.at, watchers: q.watchers}), nil
 			w.release(q)
@@ -209,24 +218,32 @@ func (k *waker) next() bool {
 	}
 }
 
-// lineFor returns the clients that a visit must try. Commands that wait for a list or a sorted set take elements, so
-// if the first one finds none, the others do not either. Those that wait for a stream differ in what they want: see datatype.Wish.
-func (w *waits) lineFor(v visit) []waiter {
-	q := w.queues[v.at]
-	switch {
-	case v.only != nil:
-		return []waiter{{waiting: v.only}}
-	case q == nil || q.Len() == 0:
-		return nil
-	case v.at.kind != record.Stream:
-		return []waiter{q.Front().Value.(waiter)}
+// begin begins the next visit. The caller must hold the lock of waits.
+func (k *waker) begin() {
+	w := &k.srv.waits
+	k.visit, k.until, k.starved = k.todo[0], w.joined, false
+	if len(k.todo) == 1 {
+		k.todo = k.todo[:0] // keeps the memory
+	} else {
+		k.todo = k.todo[1:]
 	}
-	line := make([]waiter, 0, q.Len())
-	for e := q.Front(); e != nil; e = e.Next() {
-		line = append(line, e.Value.(waiter))
+	if k.only != nil {
+		k.line = append(k.line, &waiter{waiting: k.only})
+	} else if q := w.queues[k.at]; q != nil {
+		k.line = q.candidates(k.line)
 	}
-	slices.SortStableFunc(line, func(a, b waiter) int { return a.After.Compare(b.After) })
-	return line
+}
+
+// follow makes the consumer behind x in its group the next client to try. Those that have joined during the visit have
+// looked for themselves, and without them the visit ends. The caller must hold the lock of waits.
+func (k *waker) follow(x *waiter) {
+	if x.Source == "" {
+		return
+	}
+	if next := x.q.behind(x); next != nil && next.turn <= k.until {
+		k.tried--
+		k.line[k.tried] = next
+	}
 }
 
 // prepare makes the command's call and transaction.
@@ -237,6 +254,7 @@ func (k *waker) prepare() {
 	}
 	*c = a.call
 	c.W = k.out
+	c.Keys, c.Opened = k.keys[:0], k.opened[:0]
 	c.Txn = &k.txn
 	c.Woken = &k.Woken
 	c.Wall = time.Now()
@@ -279,6 +297,7 @@ func (k *waker) Decide(t *replica.Txn) {
 	}
 	k.won = k.won || !k.Idle && k.srv.waits.take(k.x.waiting)
 	k.late = !k.won && !k.Idle
+	k.Drained = k.won && !c.Failed && (k.Drained || !c.Exists(k.Key))
 	if !k.won {
 		t.Abandon()
 	}
@@ -292,7 +311,7 @@ func (c *call) decideWoken(t *replica.Txn) {
 	k := c.Woken
 	c.beginEvents(t)
 	c.W.Truncate(0)
-	k.Idle, c.Failed = false, false
+	k.Idle, k.Drained, c.Failed = false, false, false
 	if c.Exists(k.Key) && t.Type(c.Keys[k.Key]) == k.Kind {
 		if err := c.srv.guarded(c.row.full, func() error {
 			c.decide(t)
@@ -323,13 +342,11 @@ func (k *waker) Done(*replica.Txn) {
 func (k *waker) ran() {
 	x := k.x.waiting
 	k.call.sendEvents(&k.txn)
-	switch {
-	case k.won, k.late:
-		if k.at.kind != record.Stream { // otherwise all clients are in line already
-			k.todo = slices.Insert(k.todo, 0, visit{at: k.at, why: lookAgain})
-		}
-	case k.Idle:
-		k.empty[k.x.Source] = true
+	// In a cluster the next client must find nothing itself, because only then the leader wakes this node again.
+	drained := k.Idle || k.Drained && k.srv.coordinator == nil && k.txn.Err() == nil
+	k.starved = k.starved || k.Idle && k.x.Source == ""
+	if (k.won || k.late) && !drained && k.at.kind != record.Stream {
+		k.todo = slices.Insert(k.todo, 0, visit{at: k.at, why: lookAgain})
 	}
 	if k.won {
 		if err := k.txn.Err(); err != nil {
@@ -339,6 +356,9 @@ func (k *waker) ran() {
 		k.add(k.srv.waits.placesOf(&k.txn))
 	}
 	k.srv.waits.mu.Lock()
+	if !drained {
+		k.follow(k.x)
+	}
 	k.addMissed(x, x.again.rest())
 	k.srv.waits.mu.Unlock()
 	k.txn.Trim()

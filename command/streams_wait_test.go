@@ -65,3 +65,54 @@ func TestWaitsForExpiredStreams(t *testing.T) {
 		}
 	})
 }
+
+// TestWaitingConsumersTakeTurns lets several consumers of two groups wait. Each entry goes to the first one of each group.
+func TestWaitingConsumersTakeTurns(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, n *blockingNode) {
+		n.do(genericStep{"XGROUP CREATE s g $ MKSTREAM", "+OK"}, genericStep{"XGROUP CREATE s h $", "+OK"})
+		var g, h []*genericConn
+		for range 5 {
+			g = append(g, n.blocked("XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >"))
+			h = append(h, n.blocked("XREADGROUP GROUP h c BLOCK 0 STREAMS s >"))
+		}
+		g[1].Close()
+		n.waiting(9)
+		n.do(genericStep{"MULTI", "+OK"}, genericStep{"XADD s 1 a 1", "+QUEUED"}, genericStep{"XADD s 2 a 2", "+QUEUED"},
+			genericStep{"EXEC", `["1-0" "2-0"]`})
+		n.gets(g[0], `[["s" [["1-0" ["a" "1"]]]]]`)
+		n.gets(g[2], `[["s" [["2-0" ["a" "2"]]]]]`)
+		n.gets(h[0], `[["s" [["1-0" ["a" "1"]] ["2-0" ["a" "2"]]]]]`)
+		n.do(genericStep{"XGROUP DESTROY s g", ":1"})
+		for _, c := range g[3:] {
+			n.gets(c, groupGone)
+		}
+		n.do(genericStep{"DEL s", ":1"})
+		for _, c := range h[1:] {
+			n.gets(c, streamGone)
+		}
+	})
+}
+
+// TestOnlyServedClientsRun checks that a standalone node runs no command that will find nothing.
+func TestOnlyServedClientsRun(t *testing.T) {
+	notByCoordinator(t, "a member must find nothing, so that the leader wakes it again")
+	n := startIdleNode(t, 3)
+	for name, x := range idleCases {
+		words := strings.NewReplacer("KEY", name, "NAME", "1")
+		if name == "xread" { // which serves all clients
+			continue
+		}
+		if name == "xreadgroup" {
+			n.c.do("XGROUP", "CREATE", name, "g", "$", "MKSTREAM")
+		}
+		for _, c := range n.clients {
+			n.block(c, words.Replace(x.wait))
+		}
+		for _, c := range n.clients {
+			n.atMost(t, 2, "serving "+name, func() {
+				n.c.do(strings.Fields(words.Replace(x.push))...)
+				c.read()
+			})
+		}
+	}
+}

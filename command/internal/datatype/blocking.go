@@ -53,6 +53,8 @@ type Woken struct {
 	Kind record.Type // see WaitFor
 	Gone string
 	Idle bool // the command has found nothing
+	// Drained says that the command has taken the last elements for clients with its Wish.
+	Drained bool
 }
 
 // Wish is what a client wants from a stream. If a client finds nothing, then neither do the others with the same source
@@ -111,6 +113,9 @@ const maxTimeout = 100 * 365 * 24 * time.Hour
 // Redis, a fraction of a millisecond is rounded up, and the error of a number that is too large is
 // the same as that of a negative one.
 func (c *Call) secondsArg(i int) time.Duration {
+	if n, ok := ParseInt(c.Args[i]); ok && n >= 0 && n <= int64(maxTimeout/time.Second) {
+		return time.Duration(n) * time.Second
+	}
 	f, ok := parseLongDouble(c.Args[i])
 	if !ok {
 		c.Fail("ERR timeout is not a float or out of range")

@@ -271,6 +271,9 @@ func (r *streamRead) deliver(c *Call, i int, g *collection.Group, ids []collecti
 			g.Set(p)
 		}
 	}
+	if c.Woken != nil {
+		c.Woken.Drained = g.Last == c.stream(i).Last
+	}
 }
 
 // history replies the entries after an ID that the consumer has received but not acknowledged. An entry
