@@ -11,6 +11,7 @@ import (
 // load computes the counters of each slot when the engine is opened. It uses the note of the last
 // stop, or else reads all entries, without their values. Nobody else may use the store yet.
 func (s *Store) load() {
+	defer s.countKeys()
 	if e, ok := s.eng.(engine.Noter); ok && s.readNote(e.Note()) {
 		return
 	}
@@ -31,6 +32,7 @@ func (s *Store) loadAll() {
 	for r := range region(regions) {
 		s.loadRegion(r)
 	}
+	s.countKeys()
 }
 
 // loadRegion counts the entries of a region. If some cannot be read, the readable ones are still

@@ -178,6 +178,7 @@ type entryState struct {
 	contribution uint64 // contribution to the digest of its slot
 	siblings     bool
 	long         bool
+	visible      bool // it counts as a key
 }
 
 // stateOf returns the state of key k's entry. The digest depends only on metas, so that it can be
@@ -191,7 +192,7 @@ func (s *Store) stateOf(k *engine.Key, m *engine.Meta) (f entryState) {
 // setState is stateOf without a copy.
 func (s *Store) setState(f *entryState, k *engine.Key, m *engine.Meta) {
 	f.shown, f.siblings, f.long = decodeMeta(m)
-	f.contribution = 0
+	f.contribution, f.visible = 0, f.shown >= 0
 	if s.replicated {
 		f.contribution = contributionOf(k, hashOf(m))
 	}
@@ -230,6 +231,9 @@ func (s *Store) entryChanged(k *engine.Key, from, to entryState) {
 		if n := one(to.shown < 0) - one(from.shown < 0); n != 0 {
 			s.deadNames.Add(n * int64(len(k.Name)))
 		}
+	}
+	if from.shown != to.shown || from.visible != to.visible {
+		s.census.changed(regionOf(k), one(to.visible)-one(from.visible))
 	}
 	if from.siblings != to.siblings {
 		s.siblings.Add(one(to.siblings) - one(from.siblings))

@@ -165,6 +165,7 @@ func (w model) checkFigures(b *harness) {
 				y.expiring.Load(), y.expirySum.Load(), y.dead.Load(), y.due.Load())
 		}
 	}
+	checkCounts(b.t, b.Store)
 	if b.expiring.Load() != again.expiring.Load() || b.dead.Load() != again.dead.Load() {
 		b.t.Fatalf("%d expire, %d are dead, want %d and %d", b.expiring.Load(), b.dead.Load(), again.expiring.Load(), again.dead.Load())
 	}

@@ -38,6 +38,7 @@ func (s *Store) Empty() error {
 			}
 		}
 	}
+	s.countKeys() // Drop has counted nothing
 	if s.logged != nil {
 		s.logged.recount()
 	}

@@ -54,6 +54,14 @@ func (s *Store) regions(set *SlotSet, from int) iter.Seq[region] {
 	}
 }
 
+// databaseOf returns the database of the set's keys.
+func (s *SlotSet) databaseOf() uint8 {
+	if s == nil {
+		return 0
+	}
+	return s.database
+}
+
 // Add adds a slot.
 func (s *SlotSet) Add(slot uint16) { s.bits[slot/64] |= 1 << (slot % 64) }
 

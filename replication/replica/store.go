@@ -117,6 +117,7 @@ type Store struct {
 	freeing   atomic.Int32 // number of goroutines that free pages
 
 	exclusion exclusion
+	census    census
 
 	stop chan struct{}
 	wg   sync.WaitGroup
@@ -198,29 +199,10 @@ func (s *Store) both(f func(*Store)) {
 
 // Keys returns the number of keys in all databases, including expired ones that the sweep has not
 // removed yet.
-func (s *Store) Keys() (n int64) {
-	if s.onlyStrings() {
-		return max(s.eng.Stats().Keys-s.dead.Load(), 0)
-	}
-	return s.KeysIn(All)
-}
-
-// onlyStrings reports whether all entries are strings of database 0.
-func (s *Store) onlyStrings() bool {
-	u, ok := s.eng.(engine.Upgrader)
-	return !ok || !u.Upgraded()
-}
+func (s *Store) Keys() (n int64) { return s.KeysIn(All) }
 
 // KeysIn returns the number of keys in some slots. It reads no key.
-func (s *Store) KeysIn(slots *SlotSet) (n int64) {
-	if slots == nil && s.onlyStrings() {
-		return s.Keys()
-	}
-	for r := range s.regions(slots, 0) {
-		n += s.shownIn(r)
-	}
-	return n
-}
+func (s *Store) KeysIn(slots *SlotSet) (n int64) { return s.countsIn(slots).keys }
 
 // Prefetch announces keys that will probably be used next, by transactions of a mode. It may change the
 // slice.
@@ -255,17 +237,8 @@ func (s *Store) SlotKeys(slot uint16) int64 { return s.shownIn(region(slot)) }
 // Expiring returns the number of keys in some slots that have an expiry, and the sum of their
 // expiries in Unix ms (modulo 2^64). It reads no key.
 func (s *Store) Expiring(slots *SlotSet) (keys, sum int64) {
-	if s.logged != nil {
-		keys, sum = s.logged.store.Expiring(slots)
-	}
-	if s.expiring.Load() == 0 {
-		return keys, sum
-	}
-	for r := range s.regions(slots, 0) {
-		keys += s.slots[r].expiring.Load()
-		sum += s.slots[r].expirySum.Load()
-	}
-	return keys, sum
+	c := s.countsIn(slots)
+	return c.expiring, c.sum
 }
 
 // Changed adds to the number of changed keys. The callers of transactions add up Txn.Changes, so
