@@ -53,6 +53,8 @@ type Txn struct {
 	needsLog  bool // it has called NeedLog
 	abandoned bool // it has called Abandon; only a run without locks resets and reads this
 
+	contention contention
+
 	admission admission
 	excluded  bool // an exclusion has kept Try from running the step
 
@@ -108,7 +110,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.swapped = false
 	t.untouched = false
 	t.admission, t.excluded = notAdmitted, false
-	t.journal = nil
+	t.journal, t.contention = nil, contention{}
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.parts = parts{} // an assignment of several values would copy it
 	t.resetCollections()

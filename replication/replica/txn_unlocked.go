@@ -35,6 +35,15 @@ func (t *Txn) Deciding() bool { return t.deciding }
 // Leave makes the transaction run again without locks. Decide must return at once.
 func (t *Txn) Leave() { t.left = true }
 
+// LeaveContended is Leave for a step that expects others to change its keys. Their writes wait for its first run already.
+func (t *Txn) LeaveContended() { t.left, t.contention.expected = true, true }
+
+// Conflicted reports whether the step runs once more, because its keys have changed during a run without locks.
+func (t *Txn) Conflicted() bool { return t.contention.met }
+
+// contention is what a transaction without locks knows about the writes of others.
+type contention struct{ expected, met bool }
+
 // Unlocked reports whether the step runs without locks.
 func (t *Txn) Unlocked() bool { return t.unlocked }
 
@@ -102,10 +111,11 @@ func (s *Store) runUnlocked(t *Txn) {
 	// The steps of Store.Do are no commands of clients, and in a cluster the step has its slot to itself.
 	mayExclude := t.admission != exempt && t.order != inLog
 	for run := range maxConflicts {
+		t.contention.met = run > 0
 		if run > 0 {
 			t.eng.Restart()
 		}
-		if s.decideUnlocked(t, run > 0 && mayExclude) {
+		if s.decideUnlocked(t, (run > 0 || t.contention.expected) && mayExclude) {
 			return
 		}
 		if t.swapped {
