@@ -78,9 +78,11 @@ func (c *call) runScript(s *script, n int) {
 		c.Fail(why)
 		return
 	}
-	if c.MayLeave() && s.habit.isLong() {
-		c.Txn.Leave()
+	if c.MayLeave() && s.habit.leavesAtOnce(c.Txn) {
 		return
+	}
+	if c.Txn.Conflicted() {
+		s.habit.noteConflict()
 	}
 	if c.called == nil {
 		c.called = calledPool.Get().(*called)

@@ -78,6 +78,29 @@ func TestLongScriptsRunOnce(t *testing.T) {
 	}
 }
 
+// TestHabitOfConflicts checks when the writes of others wait for the first run of a long script.
+func TestHabitOfConflicts(t *testing.T) {
+	for _, tc := range []struct{ conflicts, want string }{ // a character for each call
+		{"x.x.x.", "......"},
+		{strings.Repeat("x", 20), ".." + strings.Repeat("w", contendedCalls) + ".ww"},
+		{"xx" + strings.Repeat(".", 18), ".." + strings.Repeat("w", contendedCalls) + "..."},
+	} {
+		var h habit
+		h.long.Store(habitRuns)
+		got := ""
+		for _, conflict := range tc.conflicts {
+			waits := h.expectsConflict()
+			got += map[bool]string{true: "w", false: "."}[waits]
+			if conflict == 'x' && !waits {
+				h.noteConflict()
+			}
+		}
+		if got != tc.want {
+			t.Errorf("conflicts %s: writes wait in %s, want %s", tc.conflicts, got, tc.want)
+		}
+	}
+}
+
 // killer is a handler of a log that kills the running scripts at each line.
 type killer struct {
 	lineCounter
