@@ -30,3 +30,18 @@ func TestKeyIndex(t *testing.T) {
 		}
 	})
 }
+
+// TestKeyIndexGrows checks that keys keep their places while the index grows.
+func TestKeyIndexGrows(t *testing.T) {
+	var index keyIndex
+	var list []engine.Key
+	for i := range 1000 {
+		list = append(list, engine.Key{Hash: uint64(i)})
+		index.add(&list[i])
+	}
+	for i := range list {
+		if got := index.find(list, &list[i]); got != i {
+			t.Fatalf("key %d is at %d", i, got)
+		}
+	}
+}
