@@ -56,6 +56,7 @@ type fdConn struct {
 	socket
 	l      *loop
 	posted bool // it has a turn in this round
+	early  bool // input has arrived that the session cannot take yet
 }
 
 const idleEvents = unix.EPOLLRDHUP
@@ -216,6 +217,7 @@ func (c *fdConn) receive(ev uint32) {
 	if !s.ready() && ev&(unix.EPOLLHUP|unix.EPOLLERR) == 0 {
 		// A client that has closed only its own side still gets its replies.
 		s.broken = s.broken || s.endsWithClient() && ev&unix.EPOLLRDHUP != 0
+		c.early = true
 		return
 	}
 	// One call reads two parts: the missing bytes of a command, to where the rest of it is, and the
@@ -277,8 +279,12 @@ func (c *fdConn) interest(read, write bool) {
 	want := uint32(0)
 	if read {
 		want |= unix.EPOLLIN | idleEvents
+		c.early = false
 	} else if c.s.endsWithClient() {
 		want |= unix.EPOLLRDHUP
+		if !c.early { // most blocked clients send nothing, so their waits need no system calls
+			want |= c.events & unix.EPOLLIN
+		}
 	}
 	if write {
 		want |= unix.EPOLLOUT
