@@ -118,3 +118,43 @@ func TestPrefetchedDamage(t *testing.T) {
 	}
 	must(t, e.Close())
 }
+
+// TestNeighboursAreReadTogether: one read serves keys that were written one after the other, except for a damaged one.
+func TestNeighboursAreReadTogether(t *testing.T) {
+	fs := newMemFS()
+	o := quiet(fs)
+	o.SegmentBytes, o.CacheBytes = 1<<20, -1
+	e := open(t, o)
+	var keys []engine.Key
+	for i := range 50 {
+		name := text(i, 8)
+		keys = append(keys, placeOf(name).Key(name))
+		must(t, set(e, name, "value of "+name))
+	}
+	read := func() (calls int, err error) {
+		fs.setFail(func(call, _ string) error {
+			if call == "read" {
+				calls++
+			}
+			return nil
+		})
+		_, err = enginetest.Do(e, engine.Read, keys, func(x *engine.Txn) {
+			for i := range keys {
+				if got := string(x.Old[i].Value); got != "value of "+string(keys[i].Name) {
+					t.Errorf("%s is %q", keys[i].Name, got)
+				}
+			}
+		})
+		fs.setFail(nil)
+		return calls, err
+	}
+	if calls, err := read(); err != nil || calls != 1 {
+		t.Errorf("%d reads, error %v", calls, err)
+	}
+	name := "data/" + segmentName(1)
+	fs.flip(name, int64(bytes.Index(fs.contents(name), []byte("value of "+text(20, 8)))))
+	if _, err := read(); !errors.Is(err, engine.ErrCorrupt) {
+		t.Errorf("with a damaged value the error is %v", err)
+	}
+	must(t, e.Close())
+}

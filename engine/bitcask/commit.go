@@ -131,9 +131,7 @@ func (o *op) plan(u *update, old *engine.Entry, grown *int64) {
 	_, r := splitLocation(old.Value)
 	size, blind := len(ch.Head)+len(ch.Body), o.t.Mode == engine.MetaOnly
 	changes := !blind && (ch.Varies || r.is() || old.Found && size >= leastEdited)
-	switch {
-	case changes:
-	case blind && (!r.is() || size > cachedEntry), !blind && (!old.Found || !hot.welcomes()):
+	if !changes && !r.is() && (blind || !old.Found || !hot.welcomes()) {
 		return
 	}
 	more := int64(size + dirtyHead - len(r))

@@ -19,42 +19,64 @@ func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok
 		old, ok = o.inner.Old[i], true
 		o.values = append(o.values, fetched{})
 	}
-	if !ok || !old.Found {
-		return engine.Entry{}, ok
+	ok = ok && o.resolve(t, &k, &old)
+	return old, ok
+}
+
+// Entries implements engine.ReadsAll, so that the index can wait for the memory of several entries at once.
+func (o *op) Entries(t *engine.Txn, keys []engine.Key, to []engine.Entry) bool {
+	if !o.inner.PeekAll(keys, to) {
+		return false
 	}
-	loc, r := splitLocation(old.Value)
-	s := o.dependOn(&k, loc, r)
-	e = engine.Entry{Found: true, Meta: old.Meta, Use: old.Use}
+	for i := 0; i < len(keys) && o.mayWait; i++ {
+		o.readAhead(&keys[i], &to[i])
+	}
+	for i := range keys {
+		if !o.resolve(t, &keys[i], &to[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// resolve turns an entry of the index into the entry that it stands for. It returns false if the value cannot be had now.
+func (o *op) resolve(t *engine.Txn, k *engine.Key, e *engine.Entry) bool {
+	if !e.Found {
+		return true
+	}
+	loc, r := splitLocation(e.Value)
+	s := o.dependOn(k, loc, r)
+	e.Ref, e.Value = 0, nil
 	if r.is() && t.Mode != engine.MetaOnly {
-		t.Err, e.Value = r.err(&k), r.use()
-		return e, t.Err == nil
+		t.Err, e.Value = r.err(k), r.use()
+		return t.Err == nil
 	}
 	if t.Mode == engine.MetaOnly || loc.value == 0 {
-		return e, true
+		return true
 	}
 	if value, ok := o.seen.values[loc]; ok {
 		e.Value = value
-		return e, true
+		return true
 	}
 	v := &fetched{loc: loc}
 	if o.wanted.have && o.wanted.loc == loc {
 		v = &o.wanted
 	} else {
-		v.buf = o.seen.take(int(putSize(nameSize(&k), loc.value)))
-		if !o.readNow(v, s, &k) {
+		v.buf = o.seen.take(int(putSize(nameSize(k), loc.value)))
+		if !o.readNow(v, s, k) {
 			s.refs.Add(1)
 			v.segment, v.buf = s, nil
-			o.wanted, o.wantedKey = *v, k
+			o.wanted, o.wantedKey = *v, *k
 			o.wantedKey.Name = bytes.Clone(k.Name)
-			return engine.Entry{}, false
+			return false
 		}
 	}
 	t.Err, e.Value = v.err, v.value
 	if v.err == nil {
 		o.seen.add(loc, v.value)
-		o.admission.note(&o.e.hot, &k, v)
+		o.admission.note(&o.e.hot, k, v)
 	}
-	return e, v.err == nil
+	return v.err == nil
 }
 
 // seen has the values that a transaction has asked for, because it often asks again: for the pages of a
@@ -109,14 +131,19 @@ func (o *op) Ahead(keys func(yield func(engine.Key) bool)) {
 		if !ok {
 			return
 		}
-		loc, r := splitLocation(old.Value)
-		if !old.Found || r.is() {
-			continue
-		}
-		s, n := o.e.segments.get(loc.segment), putSize(nameSize(&k), loc.value)
-		if _, ok := o.seen.values[loc]; !ok && loc.off+n <= s.size.Load() {
-			s.file.ReadAhead(loc.off, n)
-		}
+		o.readAhead(&k, &old)
+	}
+}
+
+// readAhead starts to read the value of an entry of the index, if that is in a file.
+func (o *op) readAhead(k *engine.Key, old *engine.Entry) {
+	loc, r := splitLocation(old.Value)
+	if !old.Found || r.is() {
+		return
+	}
+	s, n := o.e.segments.get(loc.segment), putSize(nameSize(k), loc.value)
+	if _, ok := o.seen.values[loc]; !ok && loc.off+n <= s.size.Load() {
+		s.file.ReadAhead(loc.off, n)
 	}
 }
 

@@ -23,17 +23,18 @@ type op struct {
 	wantedKey engine.Key
 	seen      seen
 
-	entries     []entry
-	updates     []update
-	edits       delta.List
-	edit, heads []byte // memory
+	entries           []entry
+	updates           []update
+	edits             delta.List
+	edit, heads, span []byte // memory
 
 	admission admission
 }
 
 // attempt is the part of an op that is cleared after each use.
 type attempt struct {
-	t *engine.Txn // the caller's
+	t       *engine.Txn // the caller's
+	segment *segment    // of the last location
 
 	mayWait  bool // for a disk
 	locked   bool // may wait for a disk with the slots locked
@@ -280,7 +281,10 @@ func (o *op) dependOn(k *engine.Key, loc location, r resident) *segment {
 		o.t.Pos = max(o.t.Pos, r.position())
 		return nil
 	}
-	s := o.e.segments.get(loc.segment)
+	if o.segment == nil || o.segment.Number != loc.segment {
+		o.segment = o.e.segments.get(loc.segment)
+	}
+	s := o.segment
 	if s.inLog {
 		end := loc.off + putSize(nameSize(k), loc.value)
 		o.t.Pos = max(o.t.Pos, s.base+engine.Position(end))
@@ -300,6 +304,7 @@ func (o *op) fetch() bool {
 		ok = o.mayWait && v.fetch(o.e.wal, &o.wantedKey, false)
 		o.e.doneReading(v)
 	}
+	o.readNeighbours()
 	for i := range o.values {
 		v := &o.values[i]
 		if !o.mayCopy(v) {
@@ -308,7 +313,7 @@ func (o *op) fetch() bool {
 		if v.segment == nil {
 			continue
 		}
-		if ok {
+		if ok && !v.have {
 			ok = v.fetch(o.e.wal, &o.t.Keys[i], !o.mayWait)
 			o.e.cache.keep(v)
 		}
