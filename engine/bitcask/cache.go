@@ -6,12 +6,12 @@ import (
 	"unsafe"
 )
 
-// cache has the bytes of entries that were read from files lately. An entry never changes in its place,
+// cache has the bytes of entries that were read for the commands of pipelines. An entry never changes in its place,
 // so nothing in the cache can be outdated. Its readers check an entry like one from a file.
 type cache struct{ shards [cacheShards]cacheShard }
 
 const (
-	maxReadCache = 16 << 20 // bytes of a cache
+	maxReadCache = 4 << 20 // bytes of a cache
 	cacheShards  = 16
 	cacheWays    = 4 // places for an entry in the table
 	// cachedEntry is the size of the largest entry that is kept.
@@ -89,13 +89,6 @@ func (c *cache) add(l location, b []byte) {
 		s.table = make([]cachePlace, (s.size/cachedBytes/cacheWays+1)*cacheWays)
 	}
 	s.add(key, hash, b)
-}
-
-// keep adds a value that was read, if it was.
-func (c *cache) keep(v *fetched) {
-	if v.have && v.err == nil {
-		c.add(v.loc, v.buf)
-	}
 }
 
 func (s *cacheShard) add(key, hash uint64, b []byte) {

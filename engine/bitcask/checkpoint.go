@@ -95,7 +95,7 @@ func (c *checkpointer) empty(q *keyQueue) error {
 			return err
 		}
 		q.drop(size)
-		c.e.hot.queued.Add(-int64(size))
+		c.e.hot.edited.Add(-int64(size))
 	}
 }
 

@@ -200,6 +200,6 @@ func (e *Engine) edited(s *segment, k *engine.Key, encoded []byte, size int) {
 	}
 	if !r.has(dirty) {
 		e.ledger.window.Store(max(e.hot.limit, 1))
-		e.hot.queued.Add(s.edited.push(k, 0))
+		e.hot.edited.Add(s.edited.push(k, 0))
 	}
 }

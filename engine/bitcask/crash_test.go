@@ -277,7 +277,7 @@ func crashAt(t *testing.T, policy engine.Fsync, power, edits bool, n int) bool {
 	}
 	next := func(fs *memFS) *memFS {
 		if power {
-			return fs.powerLost(rng, policy == engine.FsyncNo)
+			return fs.powerLost(rng, policy == engine.FsyncNo && !edits)
 		}
 		return fs.killed()
 	}

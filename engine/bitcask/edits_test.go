@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/rldb/rldb/engine"
@@ -202,11 +203,15 @@ func TestEditsCutAtEveryByte(t *testing.T) {
 func TestLostEdit(t *testing.T) {
 	fs := newMemFS()
 	o := quiet(fs)
+	o.SegmentBytes = 1 << 20
 	e, value := openEdited(t, o), text(1, 200)
 	must(t, modify(e, appending(value), "key1", "key2"))
 	for _, added := range []string{"first", "second", "third"} {
 		must(t, modify(e, appending(added), "key1"))
 		must(t, modify(e, appending("."), "key2"))
+	}
+	for range 3 { // sync points, without which the damage would be the torn end
+		must(t, errors.Join(set(e, "filler", text(2, syncPointEvery)), e.Sync()))
 	}
 	kill(t, e)
 	name := "data/" + segmentName(1)
@@ -216,13 +221,18 @@ func TestLostEdit(t *testing.T) {
 	if err != nil || len(found) != 2 || found[0] != "damaged value" || !strings.Contains(found[1], "was lost") {
 		t.Errorf("Verify has found %q, %v", found, err)
 	}
-	for range 2 {
+	for round := range 2 {
 		e = open(t, o)
 		if got, err := get(e, "key1"); !errors.Is(err, engine.ErrCorrupt) {
 			t.Errorf("the key is %q, %v", got, err)
 		}
 		want(t, e, "key2", value+"...")
-		must(t, e.Close())
+		if round > 0 {
+			want(t, e, "key4", "later")
+		}
+		must(t, e.unpin(e.segments.ordered())) // the damaged value must not pass for the torn end of the log
+		must(t, set(e, "key4", "later"))
+		kill(t, e)
 	}
 	e = open(t, o)
 	must(t, set(e, "key1", "new"))
@@ -376,4 +386,53 @@ type editStep struct{ atOnce }
 
 func (editStep) Decide(t *engine.Txn) {
 	t.New[0] = engine.Change{Action: engine.Edit, Head: []byte("AB"), At: t.Old[0].Room - 2, Body: []byte("YZ")}
+}
+
+// TestNumbersPassTheReplayStart: a new segment is replayed even if the file REPLAY is not written again.
+func TestNumbersPassTheReplayStart(t *testing.T) {
+	fs := newMemFS()
+	o := quiet(fs)
+	e := openEdited(t, o)
+	must(t, e.Close())
+	must(t, e.writeReplayStart(13))
+	fs.setFail(func(call, name string) error {
+		if call == "create" && strings.HasPrefix(name, replayName) {
+			return syscall.EIO
+		}
+		return nil
+	})
+	e = open(t, o)
+	must(t, errors.Join(modify(e, appending(text(1, 200)), "key1"), modify(e, appending("!"), "key1")))
+	kill(t, e)
+	e = open(t, o)
+	want(t, e, "key1", text(1, 200)+"!")
+	must(t, e.Close())
+}
+
+// TestShortLivesLeaveTheCacheFree: the keys that a segment has made dirty take no room from values.
+func TestShortLivesLeaveTheCacheFree(t *testing.T) {
+	o := quiet(newMemFS())
+	o.CacheBytes, o.SegmentBytes = 8<<10, 1<<20
+	e := openEdited(t, o)
+	for range 1000 {
+		must(t, errors.Join(modify(e, appending("a"), "gone"), modify(e, appending("b"), "gone"), del(e, "gone")))
+	}
+	eventually(t, "a value is resident", func() bool {
+		must(t, errors.Join(del(e, "key1"), modify(e, appending(text(1, 300)), "key1")))
+		return e.hot.count.Load() == 1 && e.hot.bytes() < e.hot.high()
+	})
+	must(t, e.Close())
+}
+
+// TestFirstEditsWithoutFsync: edits go only into a segment that ends at its first loss.
+func TestFirstEditsWithoutFsync(t *testing.T) {
+	e := open(t, quiet(newMemFS()))
+	must(t, set(e, "key1", text(1, 300)))
+	e.Advance()
+	must(t, e.format.Upgrade())
+	eventually(t, "the log gets edits", e.wal.mayEdit)
+	if all := e.segments.ordered(); len(all) != 2 || !all[0].settled.Load() {
+		t.Errorf("%d segments; the one without a sync point must be complete and durable", len(all))
+	}
+	must(t, e.Close())
 }

@@ -279,7 +279,7 @@ func (e *Engine) Stats() engine.Stats {
 		{Name: "bitcask_segments", Value: int64(len(all))},
 		{Name: "bitcask_dead_bytes", Value: e.wal.deadBytes(all)},
 		{Name: "bitcask_tail_bytes", Value: e.ledger.pending.Load()},
-		{Name: "bitcask_cache_bytes", Value: e.cache.bytes() + e.hot.bytes()},
+		{Name: "bitcask_cache_bytes", Value: e.cache.bytes() + e.hot.bytes() + e.hot.edited.Load()},
 		{Name: "bitcask_dirty_bytes", Value: e.ledger.dirty.Load()},
 		{Name: "bitcask_written_back_bytes", Value: e.figures.writtenBack.Load()},
 		{Name: "bitcask_merges", Value: e.figures.merges.Load()},

@@ -13,14 +13,15 @@ import (
 // evictor ignores a key whose ticket is not that of its value.
 type hotValues struct {
 	index   *memory.Engine
-	limit   int64 // bytes of all values, with their keys and the queues
+	limit   int64 // bytes of all values, with their keys and the queue
 	largest int64 // bytes of one value with its name
 
 	queue    keyQueue
 	tickets  atomic.Uint32
 	count    atomic.Int64 // of resident values
 	keyBytes atomic.Int64 // what their keys would take in the index without them
-	queued   atomic.Int64 // bytes of queue, and of the segments' queues
+	queued   atomic.Int64 // bytes of queue
+	edited   atomic.Int64 // bytes of the segments' queues. Evicting does not free them, so they are not within limit
 	wake     engine.Signal
 }
 

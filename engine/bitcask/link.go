@@ -32,14 +32,17 @@ func (w *wal) addLink() {
 	w.ledger.pending.Add(en.size())
 }
 
-// mayEdit reports whether the log may get edits: the directory has their format, and every segment that was completed
-// without a link after it is durable.
+// mayEdit reports whether the log may get edits: the directory has their format, and every segment that was begun in
+// an earlier one, without a sync point or without a link after it, is durable.
 func (w *wal) mayEdit() bool {
 	if w.linked.Load() || !w.format.Edits() {
 		return w.linked.Load()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.mu.unmarked {
+		w.rotate()
+	}
 	if len(w.mu.rotated) == 0 {
 		w.linked.Store(true)
 	}

@@ -57,6 +57,7 @@ type wal struct {
 		link link // for the start of the active segment, until it is appended
 
 		syncPoint engine.Position // end of the last sync point
+		unmarked  bool            // the active segment does not start with a sync point
 		synced    bool            // an fsync has covered it
 
 		waiters  []waiter
@@ -171,7 +172,7 @@ func (w *wal) rotate() {
 		w.unsettled.Store(int64(len(m.rotated)))
 		w.wake.Send() // because complete segments are synced at once
 	}
-	m.active, m.size = s, headerSize
+	m.active, m.size, m.unmarked = s, headerSize, false
 	m.tail = append(m.tail, chunk{segment: s, buf: appendHeader(w.takeSpare(), &s.header)})
 	m.appended += engine.Position(headerSize)
 	w.ledger.pending.Add(headerSize)

@@ -161,11 +161,7 @@ func (o *op) readNow(v *fetched, s *segment, k *engine.Key) bool {
 		return v.read(s, k, false)
 	}
 	written := v.loc.off+putSize(nameSize(k), v.loc.value) <= s.size.Load()
-	if !written || !v.read(s, k, true) {
-		return false
-	}
-	o.e.cache.keep(v)
-	return true
+	return written && v.read(s, k, true)
 }
 
 // Upgrade implements engine.Source.

@@ -25,7 +25,13 @@ func (e *Engine) recover() error {
 		return err
 	}
 	e.clean = c.clean
-	err = e.secure(c)
+	from, err := e.replayStart()
+	if from > 0 { // the segments with the highest numbers may have been merged away, and new ones must be replayed
+		e.wal.number.Store(from - 1)
+	}
+	if err == nil {
+		err = e.secure(c)
+	}
 	if err == nil {
 		err = e.checkList(c)
 	}

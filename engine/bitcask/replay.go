@@ -15,10 +15,8 @@ func (e *Engine) replay(all []*segment) error {
 	if e.clean || !e.format.Edits() {
 		return nil
 	}
-	from, err := readReplayStart(e.fs, e.opts.Dir)
-	if errors.Is(err, errReplayStart) {
-		e.report(Problem{File: filepath.Join(e.opts.Dir, replayName), What: err.Error() + "; all segments are read"})
-	} else if err != nil {
+	from, err := e.replayStart()
+	if err != nil {
 		return err
 	}
 	p := &replayer{}
@@ -32,6 +30,16 @@ func (e *Engine) replay(all []*segment) error {
 		}
 	}
 	return nil
+}
+
+// replayStart returns the number of the first segment to replay. It reports a damaged file, and returns 0 then.
+func (e *Engine) replayStart() (uint32, error) {
+	from, err := readReplayStart(e.fs, e.opts.Dir)
+	if errors.Is(err, errReplayStart) {
+		e.report(Problem{File: filepath.Join(e.opts.Dir, replayName), What: err.Error() + "; all segments are read"})
+		return 0, nil
+	}
+	return from, err
 }
 
 // replayer applies edits.

@@ -26,6 +26,7 @@ type item struct {
 	off, end int64
 	state    state
 	skipped  bool   // only the head was checked: see scanner.skip
+	spoiled  bool   // the value was written with a wrong checksum: see entry
 	key      []byte // meta and name, or name; valid until the next item
 }
 
@@ -174,6 +175,7 @@ func (s *scanner) body(it *item) (state, error) {
 	case crc32.Checksum(key, castagnoli) != it.keyCRC || it.spaced && !it.hint().hasSpace():
 		return badKey, nil
 	case crc != it.valCRC:
+		it.spoiled = crc == ^it.valCRC
 		return badValue, nil
 	}
 	return intact, nil
@@ -216,7 +218,7 @@ func (s *scanner) isTorn(it *item, synced int64) (bool, error) {
 		if complete || err != nil {
 			return false, err
 		}
-	case it.state == intact:
+	case it.state == intact, it.spoiled:
 		return false, nil
 	}
 	switch {

@@ -220,10 +220,14 @@ const syncPointEvery = 4 << 10
 
 // addSyncPoint appends a sync point if one is due: after an fsync, or at the start of a segment.
 // With fsync no, segments do not start with one, because the system may take long to write a page,
-// and everything after a lost page would be lost with it. The caller must hold mu.
+// and everything after a lost page would be lost with it. But edits need all that comes before
+// them, so in their format every segment starts with one. The caller must hold mu.
 func (w *wal) addSyncPoint() {
 	m := &w.mu
-	first := m.size == headerSize && m.policy != engine.FsyncNo
+	first := m.size == headerSize && (m.policy != engine.FsyncNo || w.format.Edits())
+	if m.size == headerSize {
+		m.unmarked = !first
+	}
 	if !first && (!m.synced || m.appended-m.syncPoint < syncPointEvery) {
 		return
 	}

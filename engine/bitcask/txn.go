@@ -315,7 +315,6 @@ func (o *op) fetch() bool {
 		}
 		if ok && !v.have {
 			ok = v.fetch(o.e.wal, &o.t.Keys[i], !o.mayWait)
-			o.e.cache.keep(v)
 		}
 		o.e.doneReading(v)
 	}
