@@ -109,10 +109,15 @@ func (r *row) places(args [][]byte, pos []int, selected uint8) places {
 
 // key returns the i-th key.
 func (x *places) key(args [][]byte, i int) engine.Key {
+	return replica.KeyIn(x.database(i), args[x.pos[i]])
+}
+
+// database returns the database of the i-th key.
+func (x *places) database(i int) uint8 {
 	if i == len(x.pos)-1 {
-		return replica.KeyIn(x.last, args[x.pos[i]])
+		return x.last
 	}
-	return replica.KeyIn(x.selected, args[x.pos[i]])
+	return x.selected
 }
 
 // addKeys adds the keys of a command to a transaction. It returns their positions among the words and
@@ -122,8 +127,10 @@ func (r *row) addKeys(t *replica.Txn, selected uint8, args [][]byte, pos, keys [
 	if t.Replicated() { // another database has another log, so the handler will refuse it
 		x.last = selected
 	}
-	for i := range x.pos {
-		keys = append(keys, t.Key(x.key(args, i)))
+	var k engine.Key // set in place, because copying a key that was just built stalls the processor
+	for i, p := range x.pos {
+		replica.SetKey(&k, x.database(i), args[p])
+		keys = append(keys, t.Key(k))
 	}
 	return x.pos, keys
 }
