@@ -173,9 +173,9 @@ func TestManyKeysAtOnce(t *testing.T) {
 	s.sent = 0
 	got := ""
 	mget := func(node int) {
-		got = ""
 		s.must(func(done func(error)) {
 			s.nodes[node].start(keys, 0, Call{}, func(tx *replica.Txn) {
+				got = "" // a step may run again
 				for i := range keys {
 					v, _ := tx.Get(i)
 					got += string(v)

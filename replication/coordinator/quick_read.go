@@ -15,6 +15,8 @@ import (
 // not been told anything yet.
 //
 // The general read would ask the same owners, and return the same: see quorum.Read.
+//
+// The keys of one command, such as MGET, have the same owners and one outcome. In a keySet, the first stands for them all.
 type quickRead struct {
 	route
 	x        *Call
@@ -26,13 +28,32 @@ type quickRead struct {
 	logged   keySet                    // keys that this node has in its log
 	unusual  atomic.Uint32             // the keySet that needs the general read
 	left     atomic.Int32              // replies to come, and 1 for this node's own read
-	hashes   [MaxParts]uint64
+	hashes   []uint64                  // of all keys
+}
+
+// maxQuickKeys is the number of keys up to which one command is a quick read.
+const maxQuickKeys = 512
+
+// commands returns the set of all commands of the call.
+func (q *quickRead) commands() keySet {
+	if q.x.Parts == nil {
+		return 1
+	}
+	return allOf(q.x.Txn)
+}
+
+// commandOf returns the set with the command of key i.
+func (q *quickRead) commandOf(i int) keySet {
+	if q.x.Parts == nil {
+		return 1
+	}
+	return 1 << i
 }
 
 // startQuickRead returns false, and does nothing, if a quick read is not possible.
 func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	t := x.Txn
-	if c.o.General || x.beside || r.away || t.Len() != 1 && x.Parts == nil || r.second != nil || r.newest() > r.ring {
+	if c.o.General || x.beside || r.away || t.Len() > maxQuickKeys || r.second != nil || r.newest() > r.ring {
 		return false
 	}
 	q, _ := c.quickReads.Get().(*quickRead)
@@ -44,6 +65,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	q.nothing = 0
 	q.logged = 0
 	q.contacts = q.contacts[:0]
+	q.hashes = slices.Grow(q.hashes[:0], t.Len())[:t.Len()]
 	q.left.Store(1)
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
@@ -51,7 +73,7 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	for i := range t.Len() {
 		q.records.Key(t.KeyAt(i))
 		if c.queues.queued(t.KeyAt(i)) {
-			queued |= 1 << i
+			queued |= q.commandOf(i)
 		}
 	}
 	q.unusual.Store(uint32(queued))
@@ -75,33 +97,35 @@ func (q *quickRead) giveUp(keys keySet) {
 // Decide implements replica.RecordStep.
 func (q *quickRead) Decide(r *replica.Records) {
 	t := q.x.Txn
+	q.nothing = q.commands()
 	for i := range r.Len() {
 		w, err := r.Versioned(i)
-		if r.Logged(i) && !keySet(q.unusual.Load()).has(i) { // otherwise earlier writes must end first
-			q.logged |= 1 << i
+		command := q.commandOf(i)
+		if r.Logged(i) && keySet(q.unusual.Load())&command == 0 { // otherwise earlier writes must end first
+			q.logged |= command
 		}
 		if err != nil || r.Logged(i) {
-			q.giveUp(1 << i)
+			q.giveUp(command)
 			continue
 		}
 		q.hashes[i] = r.Hash(i)
-		if w.IsZero() {
-			q.nothing |= 1 << i
+		if !w.IsZero() {
+			q.nothing &^= command
 		}
 		t.Load(i, w, false)
 	}
-	if keySet(q.unusual.Load()) == allOf(t) {
+	if keySet(q.unusual.Load()) == q.commands() {
 		return
 	}
 	t.RunStep()
 	if t.NeedsLog() {
-		q.giveUp(allOf(t))
+		q.giveUp(q.commands())
 	}
 }
 
 // Done implements replica.RecordStep. It asks the other owners.
 func (q *quickRead) Done(r *replica.Records) {
-	all := allOf(q.x.Txn)
+	all := q.commands()
 	// Whether this node is current is checked after its copy was read, because the process may have been paused before.
 	if r.Err() != nil || !q.c.status.Current() {
 		q.giveUp(all)
@@ -122,7 +146,7 @@ func (q *quickRead) Done(r *replica.Records) {
 
 // need returns how many other owners must hold the same record of key i. If there is none, W owners need not hold it.
 func (q *quickRead) need(i int) int {
-	if q.x.Known == (Found{Hash: q.hashes[i], Enough: true}) {
+	if len(q.hashes) == 1 && q.x.Known == (Found{Hash: q.hashes[i], Enough: true}) {
 		return 0
 	}
 	if q.nothing.has(i) {
@@ -163,8 +187,10 @@ func (q *quickRead) ask(n int) {
 		return
 	}
 	q.asked = q.asked[:0]
-	for i := range to.keys.each {
-		q.asked = append(q.asked, q.records.KeyAt(i))
+	for i := range q.hashes {
+		if to.keys&q.commandOf(i) != 0 {
+			q.asked = append(q.asked, q.records.KeyAt(i))
+		}
 	}
 	q.left.Add(1)
 	q.c.o.Peers.Hash(to.node, q.ring, q.asked, q.replies[n])
@@ -174,7 +200,13 @@ func (q *quickRead) ask(n int) {
 // replied takes the reply of contact n, on any goroutine.
 func (q *quickRead) replied(n int, a *HashAnswer, err error) {
 	keys, hashes := q.contacts[n].keys, a.Hashes
-	if err == nil && a.Current && !a.Logged && len(hashes) == keys.len() {
+	switch {
+	case err != nil || !a.Current || a.Logged:
+	case q.x.Parts == nil:
+		if slices.Equal(hashes, q.hashes) {
+			keys = 0
+		}
+	case len(hashes) == keys.len():
 		for i := range keys.each {
 			if hashes[0] == q.hashes[i] {
 				keys &^= 1 << i
@@ -192,11 +224,11 @@ func (q *quickRead) countDown() {
 		return
 	}
 	x, r, pos := q.x, q.route, q.records.Pos()
-	logged, unusual, found := q.logged, keySet(q.unusual.Load()), Found{Hash: q.hashes[0], Enough: true}
+	logged, unusual, found := q.logged, keySet(q.unusual.Load()), Found{Hash: q.hashes[0], Enough: len(q.hashes) == 1}
+	usual := q.commands() &^ unusual
 	q.records.Trim()
 	q.x, q.route = nil, route{}
 	r.c.quickReads.Put(q)
-	usual := allOf(x.Txn) &^ unusual
 	ends := x.Parts != nil || usual != 0 // otherwise x is not this read's any more after the loop
 	for i := range unusual.each {
 		switch part := x.part(i); {

@@ -1,0 +1,41 @@
+package coordinator
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/rldb/rldb/replication/replica"
+)
+
+// TestReadsOfEqualCopiesMoveNoValues checks that a read asks one other owner once, and copies no value.
+func TestReadsOfEqualCopiesMoveNoValues(t *testing.T) {
+	for _, x := range []struct{ keys, size int }{{1, 100_000}, {100, 10_000}} {
+		s := newSim(t, 1, three) // the seed has it go the short way
+		var keys []string
+		for i := range x.keys {
+			keys = append(keys, fmt.Sprint("{a}", i))
+			s.mustSet(0, keys[i], strings.Repeat("v", x.size))
+		}
+		s.run()
+		s.sent = 0
+		var read int
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.must(func(done func(error)) {
+			s.nodes[0].start(keys, replica.Read, Call{}, func(t *replica.Txn) {
+				read = 0
+				for i := range keys {
+					v, _ := t.Get(i)
+					read += len(v)
+				}
+			}, done)
+			runtime.ReadMemStats(&after) // before the other owner answers, because the simulated one copies its records
+		})
+		allocated := int(after.TotalAlloc - before.TotalAlloc)
+		if want := x.keys * x.size; read != want || s.sent != 1 || allocated > want/2 {
+			t.Errorf("%d keys: %d of %d bytes were read with %d calls and %d new bytes", x.keys, read, want, s.sent, allocated)
+		}
+	}
+}
