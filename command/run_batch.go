@@ -37,7 +37,7 @@ func (w *worker) gather(c *call) {
 		return
 	}
 	first, second := &a.hints[a.next-1], &a.hints[a.next]
-	inOneSlot := second.key.Slot == c.key.Slot && first.isReadModifyWrite() && second.isReadModifyWrite() && w.srv.coordinator.Logs()
+	inOneSlot := c.fitsInSlot(first) && c.fitsInSlot(second) && w.srv.coordinator.Logs()
 	if !inOneSlot && (c.Database != 0 || !a.beginsMultiSlot(a.next-1)) || !w.mayBatchInCluster(c) {
 		return
 	}

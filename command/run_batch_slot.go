@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -11,6 +12,19 @@ import (
 // A slot batch runs consecutive read-modify-writes on keys of one slot as one transaction, and so as one write of the
 // slot's log. Each command has its own reply, but if the transaction fails, they all fail. If another node leads the
 // slot, the whole batch is forwarded.
+//
+// Consecutive quick reads of one collection are a slot batch, too. They need one confirmation of the leader's term, where
+// each would otherwise wait for the previous one.
+
+// fitsInSlot reports whether a command may be in the slot batch that the call begins.
+func (c *call) fitsInSlot(h *hint) bool {
+	if !c.row.has(readonly) {
+		return h.isReadModifyWrite() && h.key.Slot == c.key.Slot
+	}
+	led := c.view == nil || c.view.advertised(c.key.Slot) // the results of a forwarded batch lack its hits and misses
+	return led && h.batchable && h.row.has(readonly) && h.row.has(typed) && h.row.has(datatype.Fast) &&
+		bytes.Equal(h.key.Name, c.key.Name)
+}
 
 // gatherInSlot adds the call and the commands after it to the worker's batch, as far as they fit.
 func (w *worker) gatherInSlot(c *call) {
@@ -19,7 +33,7 @@ func (w *worker) gatherInSlot(c *call) {
 	for i := a.next - 1; i < len(a.hints) && len(b.commands) < most; i++ {
 		h, args := &a.hints[i], a.cmds[i]
 		size += wordBytes(args)
-		if !h.isReadModifyWrite() || h.key.Slot != c.key.Slot || size > maxArgBytes ||
+		if !c.fitsInSlot(h) || size > maxArgBytes ||
 			len(b.words)+len(args) > maxBatchWords || h.row.has(denyoom) != c.row.has(denyoom) {
 			break
 		}
@@ -38,7 +52,7 @@ func (b *batch) decide(c *call, t *replica.Txn) {
 		c.Failed = false
 		c.InBatch = false
 	}()
-	if t.Logged() {
+	if t.Logged() && t.Writes() {
 		c.followTime(t)
 		if b.runShared(c, t) || t.Again() {
 			return
