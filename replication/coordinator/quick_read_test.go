@@ -31,9 +31,9 @@ func TestReadsOfEqualCopiesMoveNoValues(t *testing.T) {
 					read += len(v)
 				}
 			}, done)
-			runtime.ReadMemStats(&after) // before the other owner answers, because the simulated one copies its records
 		})
-		allocated := int(after.TotalAlloc - before.TotalAlloc)
+		runtime.ReadMemStats(&after)
+		allocated := int(after.TotalAlloc-before.TotalAlloc) - read // the simulated owner copies its records to hash them
 		if want := x.keys * x.size; read != want || s.sent != 1 || allocated > want/2 {
 			t.Errorf("%d keys: %d of %d bytes were read with %d calls and %d new bytes", x.keys, read, want, s.sent, allocated)
 		}
