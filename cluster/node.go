@@ -78,6 +78,7 @@ type Node struct {
 	timeout     liveTimeout
 
 	view     atomic.Pointer[membership.View] // the newest one; nil until Start
+	short    atomic.Pointer[shortSlots]      // see ownShort
 	adopted  atomic.Pointer[membership.View] // the one that commands use; nil until there is one
 	change   atomic.Pointer[ringChange]      // the current one; nil: there is none
 	standby  atomic.Pointer[standby]         // nil until the engine has been watched

@@ -19,11 +19,28 @@ func (n *Node) notReady(s replication.Status) string {
 	if v == nil {
 		return "it is starting"
 	}
-	return whyNotReady(v, s.Repair.CatchingUp, s.Repair.Reason)
+	return whyNotReady(v, n.ownShort(v), s.Repair.CatchingUp, s.Repair.Reason)
 }
 
-// whyNotReady judges a node by its view, and by whether and why it catches up.
-func whyNotReady(v *membership.View, catchingUp bool, reason string) string {
+// shortSlots is the result of a view's OwnShort.
+type shortSlots struct {
+	view  *membership.View
+	count int
+}
+
+// ownShort returns v.OwnShort(). That walks all slots, so the result for the last view is kept.
+func (n *Node) ownShort(v *membership.View) int {
+	s := n.short.Load()
+	if s == nil || s.view != v {
+		s = &shortSlots{v, v.OwnShort()}
+		n.short.Store(s)
+	}
+	return s.count
+}
+
+// whyNotReady judges a node by its view, by the number of its slots with too few owners, and by
+// whether and why it catches up.
+func whyNotReady(v *membership.View, short int, catchingUp bool, reason string) string {
 	me, member := v.Me()
 	switch {
 	case !member:
@@ -34,9 +51,7 @@ func whyNotReady(v *membership.View, catchingUp bool, reason string) string {
 		return "the other members do not reach it"
 	case me.Draining:
 		return "it has handed its slots over"
-	}
-	short := v.OwnShort()
-	if short > 0 {
+	case short > 0:
 		return fmt.Sprintf("%d of its slots have too few owners", short)
 	}
 	return ""
