@@ -38,6 +38,8 @@ type Call struct {
 	Opened  []Opened // the collections that Save must store
 	Wait    *WaitFor // nil unless the client must be blocked
 	Events  *Events  // collects the keyspace events; nil if none are published
+
+	digits [24]byte // memory for replyFloat; a local array would be allocated for each score
 }
 
 // Get returns the string under the command's i-th key. If the key has a value of another type, the

@@ -82,10 +82,7 @@ func AppendFloat(b []byte, f float64) []byte {
 }
 
 // replyFloat replies a floating-point number.
-func (c *Call) replyFloat(f float64) {
-	var buf [32]byte
-	c.replyNumber(AppendFloat(buf[:0], f))
-}
+func (c *Call) replyFloat(f float64) { c.replyNumber(AppendFloat(c.digits[:0], f)) }
 
 // replyNumber replies the text of a floating-point number: a double in RESP3, and a bulk string in
 // RESP2.
