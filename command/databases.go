@@ -168,9 +168,7 @@ func cmdMove(c *call) {
 	case !c.Exists(0) || c.Exists(1):
 		c.W.Int(0)
 	default:
-		v, _ := c.Txn.Get(c.Keys[0])
-		c.CopyValue(v)
-		c.Del(0)
+		c.MoveValue()
 		c.Notify('g', "move_from", 0)
 		c.Notify('g', "move_to", 1)
 		c.W.Int(1)

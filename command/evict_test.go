@@ -112,6 +112,7 @@ func TestEvictionOfCollections(t *testing.T) {
 // TestNothingToEvict checks that writes are refused while no key may go, and accepted again when one may.
 func TestNothingToEvict(t *testing.T) {
 	n, p := startCache(t)
+	n.srv.store.Retreat()           // so that SETRANGE makes whole values, as in a cluster with older members
 	p.do("SETRANGE large 500000 v") // a large argument would count too, for a moment
 	n.limit("volatile-lru", -300_000)
 	above := &n.srv.evictor.above
@@ -129,7 +130,7 @@ func TestNothingToEvict(t *testing.T) {
 func TestEvictionBoundsTransactions(t *testing.T) {
 	n, p := startCache(t)
 	n.limit("allkeys-lru", 1<<20)
-	if got := p.do(`EVAL "for i = 1, 100 do redis.call('SETRANGE', i, 1000000, 'v') end" 0`); !strings.Contains(got, datatype.ErrOOM) {
+	if got := p.do(`EVAL "for i = 1, 100 do redis.call('SETRANGE', i, 0, string.rep('v', 1e6)) end" 0`); !strings.Contains(got, datatype.ErrOOM) {
 		t.Errorf("got %q", got)
 	}
 }

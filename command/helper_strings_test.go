@@ -29,6 +29,7 @@ func (m *stringsMap) Try(t *engine.Txn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t.Prepare()
+	t.Source = m
 	for i := range t.Keys {
 		if e := m.entries[string(t.Keys[i].Name)]; e != nil {
 			t.Old[i] = *e
@@ -43,6 +44,11 @@ func (m *stringsMap) Try(t *engine.Txn) bool {
 	}
 	return true
 }
+
+func (m *stringsMap) Entry(*engine.Txn, engine.Key, bool) (engine.Entry, bool) {
+	panic("it has no pages")
+}
+func (m *stringsMap) Upgrade() error { return nil }
 
 func (m *stringsMap) apply(name []byte, c *engine.Change) {
 	switch c.Action {
@@ -91,6 +97,7 @@ func newStringsNode(t testing.TB) *stringsNode {
 		Clock:  record.NewClock(wall), Actor: 1, Log: slog.New(slog.DiscardHandler),
 	})
 	t.Cleanup(func() { store.Close() })
+	store.Retreat() // the engine has no pages
 	srv := New(Options{Store: store, Settings: Settings{MaxBulk: 512 << 20}, Log: slog.New(slog.DiscardHandler)})
 	return &stringsNode{srv: srv, wk: newWorker(srv), cl: &client{}, now: time.UnixMilli(stringsNow),
 		w: resp.NewWriter(2, nil)}

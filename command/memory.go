@@ -5,7 +5,6 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 
-	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
@@ -125,23 +124,24 @@ func cmdMemoryUsage(c *call) {
 	if c.Failed {
 		return
 	}
-	value, ok := c.Txn.Get(c.Keys[0]) // of any type
-	if !ok {
+	if !c.Exists(0) {
 		c.W.Null()
 		return
 	}
 	const fixed = len(engine.Meta{}) + record.MaxHead
-	size := int64(len(c.Args[2])+len(value)+fixed) + c.srv.admin.rates.excess.Load()
-	if kind := c.Txn.Type(c.Keys[0]); replica.HasPages(kind, value) {
-		size += c.pagesSize(value, samples)
+	size := int64(len(c.Args[2])+fixed) + c.srv.admin.rates.excess.Load()
+	if !c.Txn.Paged(c.Keys[0]) {
+		size += int64(c.Txn.Size(c.Keys[0]))
+	}
+	if name, next := c.Txn.PagesOf(c.Keys[0]); name != 0 {
+		size += c.pagesSize(name, next, samples)
 	}
 	c.W.Int(size)
 }
 
-// pagesSize estimates the size of a collection's pages outside of its record from some of them, or
+// pagesSize estimates the size of a value's pages outside of its record from some of them, or
 // adds up all of them if samples is 0.
-func (c *call) pagesSize(body []byte, samples int64) (size int64) {
-	name, next := collection.NameOf(body)
+func (c *call) pagesSize(name, next uint64, samples int64) (size int64) {
 	last := int64(next) - 1
 	entry := replica.PageName + int64(len(engine.Meta{})) + c.srv.admin.rates.excess.Load()
 	if samples == 0 || samples > last {

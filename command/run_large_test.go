@@ -46,6 +46,7 @@ func startGateNode(t *testing.T, change ...func(*Settings)) (addr string, e *gat
 	e = &gateEngine{Engine: memory.New(), gate: make(chan struct{}), came: make(chan struct{}, 1000)}
 	store := replica.Open(replica.Options{Engine: e, Actor: 1, Log: log,
 		Clock: record.NewClock(func() int64 { return time.Now().UnixMilli() })})
+	store.Retreat() // so that SETRANGE makes whole values, as in a cluster with older members
 	set := Settings{MaxBulk: 512 << 20, MaxQuery: 1 << 30, SlowlogThan: -1, RedisVersion: "7.2.4"}
 	for _, f := range change {
 		f(&set)
@@ -232,6 +233,7 @@ func TestMaxmemoryInExec(t *testing.T) {
 	notByCoordinator(t, "a transaction must fit into a frame between nodes, and its keys into a slot")
 	const limit, size, all = 20 << 20, 8 << 20, 8
 	n := startNode(t, func(s *Settings, _ *resp.Limits) { s.MaxMemory = limit })
+	n.srv.store.Retreat() // so that SETRANGE makes whole values, as in a cluster with older members
 	c := dialGeneric(t, n.addr)
 	c.do("MULTI")
 	for i := range all {

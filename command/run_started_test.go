@@ -182,6 +182,7 @@ func TestOverlappingWriteFails(t *testing.T) {
 // TestLargeWritesDoNotOverlap checks commands that make large values from small arguments.
 func TestLargeWritesDoNotOverlap(t *testing.T) {
 	n, e := startOrderedNode(t)
+	n.srv.store.Retreat() // so that SETRANGE makes whole values, as in a cluster with older members
 	p, before := n.dial(), e.started()
 	v := newValve(t, e, "a")
 	p.send("SET s 1", "SETRANGE a 8000000 x", "SETRANGE b 8000000 x", "SET c 1")

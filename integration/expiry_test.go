@@ -113,19 +113,20 @@ func TestMaxmemoryLarge(t *testing.T) {
 	const limit, size, clients = 32 << 20, 8 << 20, 16
 	const least, most = limit/size - 1, limit/size + 4 // those that are executed at the same time may exceed the limit
 	p := startNode(t, nodeOptions{maxmemory: strconv.Itoa(limit)})
+	mustDial(t, p.addr).mustDo(t, "SETRANGE", "sparse", strconv.Itoa(size-1), "x")
 	var stored atomic.Int64
 	var running sync.WaitGroup
 	for i := range clients {
 		c := mustDial(t, p.addr)
 		running.Go(func() {
-			f, err := c.do("SETRANGE", "large:"+strconv.Itoa(i), strconv.Itoa(size-1), "x")
+			f, err := c.do("BITOP", "NOT", "large:"+strconv.Itoa(i), "sparse")
 			switch {
 			case err != nil:
 				t.Error(err)
 			case f.str() == strconv.Itoa(size):
 				stored.Add(1)
 			case f.str() != outOfMemory:
-				t.Errorf("the reply to SETRANGE is %.100q, want %q", f.raw, outOfMemory)
+				t.Errorf("the reply to BITOP is %.100q, want %q", f.raw, outOfMemory)
 			}
 		})
 	}
@@ -133,7 +134,7 @@ func TestMaxmemoryLarge(t *testing.T) {
 	if n := stored.Load(); n < least || n > most {
 		t.Errorf("%d values of %d bytes were stored with a maxmemory of %d, want %d to %d", n, size, limit, least, most)
 	}
-	if f := mustDial(t, p.addr).mustDo(t, "DBSIZE"); f.str() != strconv.FormatInt(stored.Load(), 10) {
-		t.Errorf("DBSIZE is %s, want %d", f.str(), stored.Load())
+	if f := mustDial(t, p.addr).mustDo(t, "DBSIZE"); f.str() != strconv.FormatInt(stored.Load()+1, 10) {
+		t.Errorf("DBSIZE is %s, want %d", f.str(), stored.Load()+1)
 	}
 }

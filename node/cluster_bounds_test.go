@@ -13,6 +13,7 @@ import (
 func TestClusterRefusesBeforeAllocating(t *testing.T) {
 	nodes := startLogging(t, 3, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes")
 	const tooLarge = "too large for a cluster"
+	setSparse(t, nodes, map[string]int{"huge": 500_000_000, "8MB": 8_000_000})
 	for i, n := range nodes {
 		c := dialPlain(t, n)
 		c.do("SELECT", "1")
@@ -21,14 +22,12 @@ func TestClusterRefusesBeforeAllocating(t *testing.T) {
 		c.do("ZADD", "z", "1", "m")
 		c.do("SET", "big", strings.Repeat("v", 1<<20))
 		for command, want := range map[string]string{
-			"SETBIT k 4294967295 1":                     tooLarge,
-			"SETRANGE k 500000000 x":                    tooLarge,
-			"BITFIELD k SET u8 0 1 SET u8 4000000000 1": tooLarge,
-			"SRANDMEMBER s -30000000":                   "ERR the count",
-			"HRANDFIELD h -30000000":                    "ERR the count",
-			"ZRANDMEMBER z -30000000":                   "ERR the count",
-			"MGET" + strings.Repeat(" big", 1100):       "", // an error, or the connection is closed
-			"HMGET h" + strings.Repeat(" f", 1100):      "",
+			"BITOP NOT k huge":                     tooLarge,
+			"SRANDMEMBER s -30000000":              "ERR the count",
+			"HRANDFIELD h -30000000":               "ERR the count",
+			"ZRANDMEMBER z -30000000":              "ERR the count",
+			"MGET" + strings.Repeat(" big", 1100):  "", // an error, or the connection is closed
+			"HMGET h" + strings.Repeat(" f", 1100): "",
 		} {
 			words := strings.Fields(command)
 			script := append([]string{"EVAL", "redis.call('SET',KEYS[1],1) return redis.call(unpack(ARGV))", "1", "mark"}, words...)
@@ -46,7 +45,7 @@ func TestClusterRefusesBeforeAllocating(t *testing.T) {
 	}
 	many := [][]string{{"MULTI"}}
 	for i := range 100 {
-		many = append(many, []string{"SETRANGE", fmt.Sprint("k", i), "8000000", "x"})
+		many = append(many, []string{"BITOP", "NOT", fmt.Sprint("k", i), "8MB"})
 	}
 	if got, size := lastReply(t, nodes[0], append(many, []string{"EXEC"})); !strings.Contains(got, tooLarge) || size > 400<<20 {
 		t.Errorf("100 new values of 8 MB allocate %d MB and return %.80s", size>>20, got)
@@ -58,9 +57,10 @@ func TestClusterRefusesBeforeAllocating(t *testing.T) {
 
 // TestLargeTemporaryValueInCluster builds a value that no cluster can store, and deletes it before the end.
 func TestLargeTemporaryValueInCluster(t *testing.T) {
-	n := startLogging(t, 2, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes")[0]
-	grow := []string{"SETRANGE", "k", "17000000", "x"}
-	const script = "local n = redis.call('SETRANGE', KEYS[1], 17000000, 'x') redis.call('DEL', KEYS[1]) return n"
+	nodes := startLogging(t, 2, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes")
+	setSparse(t, nodes, map[string]int{"17MB": 17_000_001, "135MB": 135_000_000})
+	n, grow := nodes[0], []string{"BITOP", "NOT", "k", "17MB"}
+	const script = "local n = redis.call('BITOP', 'NOT', KEYS[1], '17MB') redis.call('DEL', KEYS[1]) return n"
 	for _, x := range []struct {
 		commands [][]string
 		want     string
@@ -68,10 +68,20 @@ func TestLargeTemporaryValueInCluster(t *testing.T) {
 		{[][]string{{"EVAL", script, "1", "k"}}, "17000001"},
 		{[][]string{{"MULTI"}, grow, {"DEL", "k"}, {"EXEC"}}, "17000001"},
 		{[][]string{{"MULTI"}, grow, {"EXEC"}}, "too large for a cluster"},
-		{[][]string{{"MULTI"}, {"SETRANGE", "k", "135000000", "x"}, {"DEL", "k"}, {"EXEC"}}, "too large for a cluster"},
+		{[][]string{{"MULTI"}, {"BITOP", "NOT", "k", "135MB"}, {"DEL", "k"}, {"EXEC"}}, "too large for a cluster"},
 	} {
 		if got, _ := lastReply(t, n, x.commands); !strings.Contains(got, x.want) {
 			t.Errorf("%q returns %.80s", x.commands, got)
+		}
+	}
+}
+
+// setSparse waits until a cluster puts strings into pages, and sets keys of database 1 to zeros of some lengths.
+func setSparse(t *testing.T, nodes []*Node, sizes map[string]int) {
+	awaitFormats(t, nodes)
+	for key, size := range sizes {
+		if got, _ := lastReply(t, nodes[0], [][]string{{"SETRANGE", key, fmt.Sprint(size - 1), "\x00"}}); got != fmt.Sprint(size) {
+			t.Fatalf("SETRANGE %s returns %.80s", key, got)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rldb/rldb/engine/bitcask"
 	"github.com/rldb/rldb/engine/lsm"
 	"github.com/rldb/rldb/engine/memory"
+	"github.com/rldb/rldb/replication/replica"
 )
 
 // openEngine opens the engine that the configuration names. A standalone node and a member of a cluster store only
@@ -23,23 +24,35 @@ func openEngine(cfg *conf.Config, log *slog.Logger) (engine.Engine, error) {
 	if u, ok := e.(engine.Upgrader); !ok || !u.Upgraded() {
 		return e, err
 	}
-	switch member, err := cluster.UsesLogs(cfg.Dir); {
-	case err != nil:
-		return nil, errors.Join(fmt.Errorf("the file cluster.logs in %s cannot be used: %w; %s", cfg.Dir, err, damagedMember), e.Close())
-	case !member && isMember(cfg.Dir) && cfg.Cluster:
-		err = fmt.Errorf("%s has collections, but no file cluster.logs that goes with them. If they were written with "+
-			"--cluster no, start the node so. Otherwise %s", cfg.Dir, damagedMember)
-		return nil, errors.Join(err, e.Close())
-	case cfg.Cluster && !member:
-		err = fmt.Errorf("%s has hashes, lists or other collections, or keys in databases other than 0, as a node that "+
-			"stands alone stores them: start the node with --cluster no, or with an empty directory", cfg.Dir)
-		return nil, errors.Join(err, e.Close())
-	case !cfg.Cluster && member:
-		err = fmt.Errorf("%s has the logs of a member of a cluster: start the node with --cluster yes, or with an "+
-			"empty directory", cfg.Dir)
+	if err := fitEntries(e, cfg, log); err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
 	return e, nil
+}
+
+// fitEntries returns an error if the node cannot use the entries of a directory that may have more than plain strings.
+// A member without logs moves the strings that a standalone node has put into pages back into their records.
+func fitEntries(e engine.Engine, cfg *conf.Config, log *slog.Logger) error {
+	switch member, err := cluster.UsesLogs(cfg.Dir); {
+	case err != nil:
+		return fmt.Errorf("the file cluster.logs in %s cannot be used: %w; %s", cfg.Dir, err, damagedMember)
+	case member && !cfg.Cluster:
+		return fmt.Errorf("%s has the logs of a member of a cluster: start the node with --cluster yes, or with an "+
+			"empty directory", cfg.Dir)
+	case member || !cfg.Cluster:
+		return nil
+	}
+	switch err := replica.MakePlain(e, log); {
+	case err == nil:
+		return nil
+	case !errors.Is(err, replica.ErrNotPlain):
+		return fmt.Errorf("the strings in %s cannot be prepared for a cluster: %w", cfg.Dir, err)
+	case isMember(cfg.Dir):
+		return fmt.Errorf("%s has collections, but no file cluster.logs that goes with them. If they were written with "+
+			"--cluster no, start the node so. Otherwise %s", cfg.Dir, damagedMember)
+	}
+	return fmt.Errorf("%s has hashes, lists or other collections, or keys in databases other than 0, as a node that "+
+		"stands alone stores them: start the node with --cluster no, or with an empty directory", cfg.Dir)
 }
 
 // damagedMember is the advice for a member that cannot start with its directory.

@@ -9,6 +9,7 @@ import (
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/enginetest"
+	"github.com/rldb/rldb/record"
 )
 
 // TestClusterRefusesData: a cluster does not open a directory with more than strings of database 0.
@@ -29,6 +30,13 @@ func TestClusterRefusesData(t *testing.T) {
 		}
 		if err := use(false, func(x *engine.Txn) { x.Upgrade() }); err != nil {
 			t.Errorf("%s, after Upgrade: %v", name, err)
+		}
+		if err := use(true, nil); err != nil {
+			t.Errorf("%s, without entries after Upgrade: %v", name, err)
+		}
+		hash := engine.Change{Action: engine.Put, Meta: engine.Meta{8: byte(record.Hash)}}
+		if err := use(false, func(x *engine.Txn) { x.New[0] = hash }); err != nil {
+			t.Errorf("%s, a hash: %v", name, err)
 		}
 		if err := use(true, nil); err == nil || !strings.Contains(err.Error(), "--cluster no") {
 			t.Errorf("%s: a cluster opens the directory, error %v", name, err)

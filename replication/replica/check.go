@@ -11,8 +11,8 @@ import (
 	"github.com/rldb/rldb/record"
 )
 
-// Check reads all collections of a stopped store, and passes each fault to report: a collection that is
-// damaged or lacks a page, and pages that belong to none. It returns an error if it cannot read all
+// Check reads all collections and all strings in pages of a stopped store, and passes each fault to report: a value
+// that is damaged or lacks a page, and pages that belong to none. It returns an error if it cannot read all
 // entries. Then it does not look for such pages.
 func Check(r engine.Reader, report func(fault string)) error {
 	c := checker{reader: r, report: report, owners: map[uint64]*owner{}, order: inOrder}
@@ -48,7 +48,7 @@ type checker struct {
 	err    error             // why the last page could not be read
 }
 
-// owner is a collection with pages outside of its record, or a note of one.
+// owner is a value with pages outside of its record, or a note of one.
 type owner struct {
 	key     string // as faults call it
 	next    uint64 // all its pages have lower numbers
@@ -80,11 +80,11 @@ func (c *checker) nameOf(k *engine.Key) string {
 	return fmt.Sprintf("key %.80q", k.Name)
 }
 
-// region checks the collections of a slot in a space.
+// region checks the collections and the strings in pages of a slot in a space.
 func (c *checker) region(slot uint16, space uint8) error {
 	var keys []engine.Key
 	err := c.reader.Each(slot, space, func(k engine.Key, m engine.Meta) {
-		if typeOf(&m) != record.String {
+		if typeOf(&m) != record.String || hasPages(&m) {
 			k.Name = append([]byte(nil), k.Name...)
 			keys = append(keys, k)
 		}
@@ -95,11 +95,15 @@ func (c *checker) region(slot uint16, space uint8) error {
 	return err
 }
 
-// key checks a collection.
+// key checks a collection or a string in pages.
 func (c *checker) key(k *engine.Key) {
 	var x record.Collection
 	var v collection.Value
 	e, err := c.reader.Get(*k)
+	if err == nil && typeOf(&e.Meta) == record.String {
+		c.pagedString(k, &e)
+		return
+	}
 	if err == nil {
 		x, err = record.DecodeCollection(e.Value)
 	}
@@ -113,12 +117,11 @@ func (c *checker) key(k *engine.Key) {
 	var pages numbers
 	if HasPages(x.Type, x.Body) {
 		name, next := collection.NameOf(x.Body)
-		if o := c.owners[name]; o != nil {
-			c.report(fmt.Sprintf("%s has the same pages as %s", c.nameOf(k), o.key))
+		o := c.own(k, name, next)
+		if o == nil {
 			return
 		}
-		pages = numbers{}
-		c.owners[name] = &owner{key: c.nameOf(k), next: next, pages: pages, exists: true}
+		pages = o.pages
 		v.(interface{ Use(collection.Pages) }).Use(c)
 	}
 	c.err = nil
@@ -133,6 +136,35 @@ func (c *checker) key(k *engine.Key) {
 		if name, _ := collection.NameOf(x.Body); pages != nil {
 			c.owners[name].damaged = true
 		}
+	}
+}
+
+// own notes that a key has the pages with a name. It returns nil if another key has them.
+func (c *checker) own(k *engine.Key, name, next uint64) *owner {
+	if o := c.owners[name]; o != nil {
+		c.report(fmt.Sprintf("%s has the same pages as %s", c.nameOf(k), o.key))
+		return nil
+	}
+	c.owners[name] = &owner{key: c.nameOf(k), next: next, pages: numbers{}, exists: true}
+	return c.owners[name]
+}
+
+// pagedString checks a string in pages.
+func (c *checker) pagedString(k *engine.Key, e *engine.Entry) {
+	s, err := decodeStored(e)
+	if err != nil {
+		c.report(fmt.Sprintf("%s: the record is damaged: %v", c.nameOf(k), err))
+		return
+	}
+	o := c.own(k, s.paging.Name, s.paging.Next())
+	if o == nil {
+		return
+	}
+	for page := uint64(1); page < o.next; page++ {
+		o.pages.add(page)
+	}
+	if err := s.read(c.reader, func([]byte) {}); err != nil {
+		c.report(fmt.Sprintf("%s: %v", c.nameOf(k), err))
 	}
 }
 
@@ -160,7 +192,7 @@ func (c *checker) ReadAll(name uint64, pages []uint64, to []collection.Stored) {
 // Write implements collection.Pages.
 func (c *checker) Write(uint64, uint64, uint32, []byte) { c.Name() }
 
-// notes checks that there is a note of each collection with pages, and of no other one.
+// notes checks that there is a note of each value with pages, and of no other one.
 func (c *checker) notes() error {
 	for slot := range uint16(engine.Slots) {
 		err := c.reader.Each(slot, noteSpace, func(k engine.Key, m engine.Meta) {
@@ -198,7 +230,7 @@ func (c *checker) notes() error {
 	return nil
 }
 
-// orphans looks for pages that belong to no collection.
+// orphans looks for pages that belong to no value.
 func (c *checker) orphans() error {
 	lost := map[string]numbers{}
 	for slot := range uint16(engine.Slots) {

@@ -3,10 +3,10 @@ package replica
 // The engine keeps entries of different kinds apart by their space. Spaces 0 to 15 have the keys of the databases: see
 // order. These numbers are stored in data directories, and must not change.
 const (
-	pageSpace    = 16 // the pages of large collections: see pageID
+	pageSpace    = 16 // the pages of large collections and strings: see pageID
 	orderSpace   = 29 // the order of the databases: see orderKey
-	noteSpace    = 30 // a note for each collection that has pages: see noteOf
-	garbageSpace = 31 // the notes of removed collections, until their pages are freed
+	noteSpace    = 30 // a note for each value that has pages: see noteOf
+	garbageSpace = 31 // the notes of removed values, until their pages are freed
 )
 
 // The log of a slot has the entries that a standalone node has, all in that slot, and those of these spaces. Space 0

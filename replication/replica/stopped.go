@@ -239,6 +239,10 @@ func (s *stoppedStore) open(e *engine.Entry) (*StoppedKey, error) {
 	if !e.Found || absentAt(expireAt, s.now) {
 		return nil, nil
 	}
+	if typeOf(&e.Meta) == record.String && hasPages(&e.Meta) {
+		r, err := unpaged(s.reader, e)
+		return &StoppedKey{String: r.Value, ExpireAt: expireAt}, err
+	}
 	if typeOf(&e.Meta) == record.String {
 		w, err := s.strings(e)
 		if err != nil || w.Winner(s.now) == nil {

@@ -7,13 +7,17 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// garbagePages is the number of pages that the sweep frees at a time.
-const garbagePages = 64
+const (
+	// garbagePages is the number of pages that the sweep frees at a time.
+	garbagePages = 64
+	// garbageNumbers bounds the pages that it looks for at a time. Most pages of a sparse string do not exist.
+	garbageNumbers = 1024
+)
 
-// A note is an entry whose meta has the name of a collection with pages, and a number above those of
-// its pages. There is one in noteSpace for each such collection, under the key of its record, so that
+// A note is an entry whose meta has the name of a value's pages, and a number above all of
+// theirs. There is one in noteSpace for each value with pages, under the key of its record, so that
 // the record can be removed without reading it. Then the transaction adds one in garbageSpace, whose key
-// is the collection's name. The sweep frees garbagePages of its pages at a time, the highest numbers
+// is that name. The sweep frees garbagePages of its pages at a time, the highest numbers
 // first.
 
 // noteOf returns the change that stores a note.
@@ -140,15 +144,21 @@ func (g *garbage) Decide(t *engine.Txn) { freePages(t, 0) }
 // called again.
 func freePages(t *engine.Txn, i int) bool {
 	name, next := parseNote(t.Old[i].Meta)
-	first := max(next, garbagePages+1) - garbagePages
-	for page := first; page < next; page++ {
-		if k, _ := (pageID{name, page}).key(nil); !also(t, k, engine.Change{Action: engine.Delete}) {
+	for found, tried := 0, 0; next > 1 && found < garbagePages && tried < garbageNumbers; tried++ {
+		next--
+		k, _ := pageID{name, next}.key(nil)
+		n, ok := t.More(k)
+		if !ok {
 			return false
+		}
+		if t.Old[n].Found {
+			t.New[n].Action = engine.Delete
+			found++
 		}
 	}
 	t.New[i].Action = engine.Delete
-	if first > 1 {
-		t.New[i] = noteOf(name, first)
+	if next > 1 {
+		t.New[i] = noteOf(name, next)
 	}
 	return true
 }

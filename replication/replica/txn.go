@@ -39,14 +39,15 @@ type Txn struct {
 	rerun   bool        // Decide is called again
 	frees   bool        // pages of removed collections can be freed
 	swapped bool        // see Swapped
-	pages   pageChanges // of collections
+	pages   pageChanges // of collections and strings
 	lent    *workspace  // nil until a collection is used
 
 	journal *Journal     // nil unless the leader of a slot runs the transaction
 	fresh   []int        // memory for the journal
-	parts   parts        // see UseParts
+	parts   parts        // of strings
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
 
+	trying    bool // Try runs it, perhaps on a connection loop
 	deciding  bool // the step runs
 	left      bool // it has called Leave
 	unlocked  bool // it runs without locks
@@ -72,7 +73,7 @@ type Txn struct {
 // val is the value of one key as the transaction sees it.
 type val struct {
 	kind     record.Type
-	data     []byte // a string, or the body of a collection
+	data     []byte // a string that is not in pages, or the body of a collection
 	found    bool
 	changed  bool
 	expireAt int64
@@ -80,9 +81,19 @@ type val struct {
 	corrupt  bool
 	use      engine.Use // for the new value; zero: see put
 	floor    record.HLC // the dot of the next value must exceed this time
-	name     uint64     // what collection.NameOf returns for the old value, if it was read
+	name     uint64     // what PagesOf returns for the old value, if it was read
 	next     uint64
+	stringState
 	tally
+}
+
+// stringState is what a transaction knows about a string until it is replaced.
+type stringState struct {
+	paging record.Paging // zero unless it is in pages
+	crc    uint32
+	summed bool // crc is its checksum, unless it is damaged
+	edited bool // a part of it or its expiry has changed
+	own    bool // its data is memory of the transaction, which Edit may change
 }
 
 // Reset prepares the transaction for a new use. now is the result of Store.Now.
@@ -112,6 +123,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.admission, t.excluded = notAdmitted, false
 	t.journal, t.contention = nil, contention{}
 	t.left, t.deciding, t.eng.Parts = false, false, false
+	t.trying = false
 	t.parts = parts{} // an assignment of several values would copy it
 	t.resetCollections()
 }
@@ -161,9 +173,9 @@ func (t *Txn) More(k engine.Key) (i int, ok bool) {
 	return i, t.journal == nil || t.journal.admit(t, i)
 }
 
-// Again reports whether Decide must return at once, because More has returned false. Nothing changes
-// then, and Decide is called again.
-func (t *Txn) Again() bool { return t.eng.Again() || t.stage == asking }
+// Again reports whether Decide must return at once, because More has returned false or a page cannot be had.
+// Nothing changes then. Decide is called again, or the transaction ends with an error.
+func (t *Txn) Again() bool { return t.eng.Again() || t.stage == asking || t.parts.halted() }
 
 // Name returns the name of key i.
 func (t *Txn) Name(i int) []byte { return t.eng.Keys[i].Name }
@@ -179,9 +191,13 @@ func (t *Txn) Now() int64 { return t.now }
 func (t *Txn) Type(i int) record.Type { return t.vals[i].kind }
 
 // Get returns the value of key i: a string, or the body of a collection. ok is false if there is
-// none. The bytes are valid until Decide returns, and must not be changed.
+// none. The bytes are valid until Decide returns, and must not be changed. Each call reads all pages of a string that has
+// some. If that is not possible now, data is nil: see Again.
 func (t *Txn) Get(i int) (data []byte, ok bool) {
 	v := &t.vals[i]
+	if v.paged() {
+		return t.assemble(v, 0, v.paging.Size), true
+	}
 	return v.data, v.found
 }
 
@@ -221,11 +237,22 @@ func (t *Txn) SetAs(kind record.Type, i int, data []byte, expireAt int64) {
 	v.found = true
 	v.changed = true
 	v.expireAt = expireAt
+	v.stringState = stringState{}
 }
 
 // SetExpiry changes when the value of key i expires. A time in the past deletes the key.
 func (t *Txn) SetExpiry(i int, expireAt int64) {
-	t.SetAs(t.vals[i].kind, i, t.vals[i].data, expireAt)
+	if expireAt != 0 && expireAt <= t.now {
+		t.Delete(i)
+		return
+	}
+	v := &t.vals[i]
+	// A string often gets its first expiry right after it was set, and is only read from then on.
+	if v.kind == record.String && v.expireAt != 0 && t.mayPage(v, len(v.data)) {
+		t.moveToPages(v)
+	}
+	v.found, v.changed, v.edited = true, true, true
+	v.expireAt = expireAt
 }
 
 // Delete deletes key i.
@@ -236,24 +263,29 @@ func (t *Txn) Delete(i int) {
 	v.found = false
 	v.changed = true
 	v.expireAt = 0
+	v.stringState = stringState{}
 }
 
 // Collections lends collections that are used in Decide.
-func (t *Txn) Collections() *collection.Pool {
+func (t *Txn) Collections() *collection.Pool { return &t.workspace().pool }
+
+// workspace returns the workspace that the transaction keeps until Trim.
+func (t *Txn) workspace() *workspace {
 	if t.lent == nil {
 		t.lent = workspaces.Get().(*workspace)
 		if len(t.pages.all) == 0 {
 			t.pages = t.lent.pages
 		}
 	}
-	return &t.lent.pool
+	return t.lent
 }
 
 // workspace is the memory for changing collections. Many transactions may wait for other nodes, but few decide at the same
 // time. So they share it, and it stays in the processor's caches.
 type workspace struct {
-	pool  collection.Pool
-	pages pageChanges
+	pool      collection.Pool
+	pages     pageChanges
+	assembled []byte // memory for a string: see roomFor
 }
 
 var workspaces = sync.Pool{New: func() any { return new(workspace) }}
@@ -281,7 +313,10 @@ func (t *Txn) Scratched() int64 { return t.scratch }
 // returns false, nothing has happened.
 func (s *Store) Try(t *Txn) bool {
 	for {
-		if !s.eng.Try(&t.eng) || t.left || t.parts.all || t.excluded {
+		t.trying = true
+		ran := s.eng.Try(&t.eng)
+		t.trying = false
+		if !ran || t.left || t.parts.all || t.excluded {
 			return false
 		}
 		if !t.again() {
@@ -300,6 +335,9 @@ func (s *Store) Try(t *Txn) bool {
 
 // ended must be called after the last run of a transaction. Only now can the sweep find what it has removed.
 func (t *Txn) ended() {
+	if t.parts.err != nil && t.eng.Err == nil {
+		t.eng.Err = t.parts.err
+	}
 	if t.frees {
 		t.store.garbage.Store(true)
 	}
@@ -361,6 +399,7 @@ func (t *Txn) Trim() {
 		workspaces.Put(x)
 	}
 	t.pages = pageChanges{}
+	t.parts.seen = nil
 	t.versioned = record.Versioned{}
 	t.trim()
 	if cap(t.arena) > keepArena {
@@ -380,6 +419,7 @@ func (t *Txn) Abandon() {
 // Revert is Abandon for a step that starts again: it sees the old values again.
 func (t *Txn) Revert() {
 	t.pages.reset()
+	t.parts.seen = nil
 	t.marked = t.marked[:0]
 	for i := range t.vals {
 		t.load(i, &t.eng.Old[i])

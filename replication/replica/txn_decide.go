@@ -38,6 +38,7 @@ func (t *Txn) again() bool {
 // Decide implements engine.Step. It gives the step the values of the entries, and converts the
 // step's changes to entries.
 func (t *Txn) Decide(e *engine.Txn) {
+	t.parts = parts{}
 	t.moved = t.outdated()
 	if t.moved {
 		return
@@ -61,7 +62,6 @@ func (t *Txn) Decide(e *engine.Txn) {
 	}
 	t.keeping = t.stage != forced && t.store.keeping.Load()
 	t.pages.reset()
-	t.parts = parts{}
 	t.room()
 	for i := range t.vals {
 		t.load(i, &e.Old[i])
@@ -70,7 +70,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 	t.deciding = true
 	t.step.Decide(t)
 	t.deciding = false
-	t.rerun = t.Again() || t.parts.all
+	t.rerun = t.Again()
 	if t.rerun || t.left && !t.unlocked || e.Mode == engine.Read {
 		return
 	}
@@ -142,15 +142,8 @@ func (t *Txn) decode(v *val, old *engine.Entry) {
 		v.name, v.next = collection.NameOf(c.Body)
 		return
 	}
-	if t.eng.Parts && hashOf(&old.Meta) == 0 && t.parts.open(v, old) {
-		return
-	}
 	if hashOf(&old.Meta) == 0 {
-		var r record.Record
-		v.corrupt = r.Decode(old.Value) != nil
-		if !v.corrupt {
-			v.data, v.version, v.corrupt = r.Value, uint64(r.Dot.HLC), r.Verify() != nil
-		}
+		v.corrupt = t.decodeString(v, old) != nil
 		return
 	}
 	err := t.versioned.Decode(old.Value)
@@ -165,6 +158,25 @@ func (t *Txn) decode(v *val, old *engine.Entry) {
 		err = w.Verify()
 	}
 	v.corrupt = err != nil || w == nil
+}
+
+// decodeString decodes a string that a standalone node or a log has written.
+func (t *Txn) decodeString(v *val, old *engine.Entry) error {
+	var r record.Record
+	if err := r.Decode(old.Value); err != nil {
+		return err
+	}
+	v.version, v.crc, v.summed = uint64(r.Dot.HLC), r.CRC, true
+	if hasPages(&old.Meta) {
+		err := v.paging.Decode(&r)
+		v.name, v.next = v.pages()
+		return err
+	}
+	v.data = r.Value
+	if t.eng.Parts && old.Room != 0 && len(r.Value) >= leastParts {
+		return nil // an edit keeps the checksum wrong if it is, so the next read of the whole string finds damage
+	}
+	return r.Verify()
 }
 
 // absent separates the versions of missing keys from those of dots. No hybrid time has its highest
@@ -221,22 +233,26 @@ func (t *Txn) put(v *val, k *engine.Key, c *engine.Change) {
 	}
 	var r record.Record
 	r.Dot.Actor, r.Dot.HLC, r.ExpireAt = s.Actor(), s.clock.After(v.floor, t.now), v.expireAt
-	p := &t.parts
-	if p.edited {
-		r.CRC = record.EditedChecksum(v.data, p.crc, p.at, p.part)
-	} else {
+	r.CRC = v.crc
+	if !v.summed {
 		r.CRC = record.Checksum(v.data)
 	}
+	number := uint64(0) // the hash of the vector, or the type
+	switch {
+	case s.replicated:
+		number = record.Vector{r.Dot}.Hash()
+	case v.paged():
+		r.Type, number = record.PagedString, pagesFlag
+	case v.edited && len(v.data) >= leastEdited:
+		t.eng.Upgrade() // engines log differences only in the newest format
+	}
 	t.heads = record.AppendHead(t.heads, &r)
-	hash := uint64(0)
-	if s.replicated {
-		hash = record.Vector{r.Dot}.Hash()
-	}
 	c.Action, c.Head, c.Body = engine.Put, t.heads[from:], v.data
-	setMeta(&c.Meta, v.expireAt, hash)
-	if p.edited {
-		c.Action, c.Body, c.At = engine.Edit, p.part, len(c.Head)+p.at
+	if v.paged() {
+		t.heads = v.paging.Append(t.heads)
+		c.Body = t.heads[from+len(c.Head):]
 	}
+	setMeta(&c.Meta, v.expireAt, number)
 	s.setState(&v.after, k, &c.Meta)
 }
 

@@ -17,6 +17,10 @@ func (t *Txn) Begin(step Step) {
 	t.counted = false
 	t.changes = 0
 	t.needsLog = false
+	t.parts = parts{}
+	if t.eng.Again() { // after a run by the engine that has failed
+		t.eng.Prepare()
+	}
 	t.room()
 	clear(t.vals)
 }

@@ -31,5 +31,8 @@ func (t *Txn) Look(of engine.Key) (kind record.Type, data []byte, found, ok bool
 			t.decode(&v, &e)
 		}
 	}
-	return v.kind, v.data, v.found, true
+	if v.paged() {
+		v.data = t.lookAt(&v)
+	}
+	return v.kind, v.data, v.found, !t.Again()
 }

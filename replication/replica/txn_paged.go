@@ -12,7 +12,8 @@ import (
 
 // A large collection has pages outside of its record: see collection.Pages. Each is an entry of its
 // own in pageSpace, named after the collection and the page, 8 bytes each. The lowest bits of the
-// collection's name are the slot of all its pages. It does not change, so RENAME moves no page.
+// collection's name are the slot of all its pages. It does not change, so RENAME moves no page. A large
+// string may have such pages too: see txn_string_pages.go.
 const slotMask = engine.Slots - 1
 
 // PageName is the length of a page's name.
@@ -44,7 +45,7 @@ const pagesFlag = 0x80
 
 func hasPages(m *engine.Meta) bool { return hashOf(m) == 0 && m[8]&pagesFlag != 0 }
 
-// HasPages reports whether a value has pages outside of its record.
+// HasPages reports whether a value is a collection with pages outside of its record.
 func HasPages(kind record.Type, body []byte) bool {
 	name, _ := collection.NameOf(body)
 	return name != 0 && kind != record.String
@@ -108,20 +109,39 @@ const missingPage = "replica: a page is missing, so Decide must be called again"
 
 // Read implements collection.Pages.
 func (p *txnPages) Read(name, page uint64) (b []byte, ref uint32) {
-	id := pageID{name, page}
+	b, ref, own := p.read(pageID{name, page})
+	if !own && p.eng.Again() {
+		panic(missingPage)
+	}
+	return b, ref
+}
+
+// read is Read without a panic: see Txn.Again. own says that the transaction has written the page.
+func (p *txnPages) read(id pageID) (b []byte, ref uint32, own bool) {
 	if len(p.pages.all) > 0 {
 		if i, ok := p.pages.find(id); ok {
-			return p.pages.all[i].b, p.pages.all[i].ref
+			return p.pages.all[i].b, p.pages.all[i].ref, true
 		}
 	}
 	var k engine.Key
-	k, p.pages.names = id.key(p.pages.names)
+	p.pages.names = id.setKey(&k, p.pages.names)
 	e, ok := p.eng.Peek(k)
-	if !ok {
-		panic(missingPage)
+	if ok {
+		p.pages.names = p.pages.names[:len(p.pages.names)-PageName]
 	}
-	p.pages.names = p.pages.names[:len(p.pages.names)-len(k.Name)]
-	return e.Value, e.Ref
+	return e.Value, e.Ref, false
+}
+
+// aheadFrom is Ahead for consecutive pages.
+func (p *txnPages) aheadFrom(name, first, last uint64) {
+	if p.trying { // it must not wait for a disk anyway
+		return
+	}
+	pages := make([]uint64, 0, last+1-first)
+	for page := first; page <= last; page++ {
+		pages = append(pages, page)
+	}
+	p.Ahead(name, pages)
 }
 
 // Ahead implements collection.Pages.
@@ -185,7 +205,7 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 			name, used = p.id.name, t.uses(p.id.name)
 		}
 		if !used {
-			continue // the collection was removed again; removedPages frees what was stored before
+			continue // the value was removed again; removedPages frees what was stored before
 		}
 		var k engine.Key
 		t.pages.names = p.id.setKey(&k, t.pages.names)
@@ -209,18 +229,34 @@ func (t *Txn) savePages(e *engine.Txn) bool {
 	return ok
 }
 
-// uses reports whether a changed key has the collection with a name at the end of the transaction.
+// uses reports whether a changed key has the pages with a name at the end of the transaction.
 func (t *Txn) uses(name uint64) bool {
-	return slices.ContainsFunc(t.vals, func(v val) bool { return v.changed && v.holds(name) })
+	for i := range t.vals {
+		if v := &t.vals[i]; v.changed && v.holds(name) {
+			return true
+		}
+	}
+	return false
 }
 
-// holds reports whether the value is the collection whose pages have this name.
+// holds reports whether the pages of the value have this name, which is not 0.
 func (v *val) holds(name uint64) bool {
-	if !v.found || v.kind == record.String {
-		return false
-	}
-	n, _ := collection.NameOf(v.data)
+	n, _ := v.pages()
 	return n == name
+}
+
+// PagesOf returns the name of the pages that key i's value has outside of its record, and a number above all of theirs.
+// The name is 0 if there are none.
+func (t *Txn) PagesOf(i int) (name, next uint64) { return t.vals[i].pages() }
+
+func (v *val) pages() (name, next uint64) {
+	switch {
+	case v.paged():
+		return v.paging.Name, v.paging.Next()
+	case v.found && v.kind != record.String:
+		return collection.NameOf(v.data)
+	}
+	return 0, 0
 }
 
 // also adds the change of another entry to a transaction.
@@ -232,8 +268,8 @@ func also(e *engine.Txn, k engine.Key, c engine.Change) bool {
 	return ok
 }
 
-// removedPages returns the names of the collections that the transaction removes, with the numbers of
-// their next pages. A collection that only gets another key is not removed. It also updates the notes
+// removedPages returns the names of the pages that the transaction removes, with the numbers of
+// their next pages. A value that only gets another key is not removed. It also updates the notes
 // of the changed keys. ok is false if Decide must be called again.
 func (t *Txn) removedPages(e *engine.Txn) (names map[uint64]uint64, ok bool) {
 	var buffer [8]uint64
@@ -245,7 +281,7 @@ func (t *Txn) removedPages(e *engine.Txn) (names map[uint64]uint64, ok bool) {
 			continue
 		}
 		if hasPages(&c.Meta) {
-			name, next = collection.NameOf(c.Body)
+			name, next = t.vals[i].pages()
 			kept = append(kept, name)
 		}
 		oldName, oldNext, ok := t.vals[i].name, t.vals[i].next, true

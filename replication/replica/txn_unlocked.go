@@ -5,9 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/engine"
-	"github.com/rldb/rldb/record"
 )
 
 // A step may take long, as scripts do. Such a step calls Leave, and then runs again without locks, so
@@ -54,7 +52,7 @@ func (t *Txn) Left() bool { return t.left }
 // after that, because it would swap them back.
 func (t *Txn) Swapped(a, b uint8) { t.order, t.swapped = t.order.swapped(a, b), true }
 
-// Borrows reports whether a key outside of some databases has got the pages of a collection that is still stored
+// Borrows reports whether a key outside of some databases has got the pages of a value that is still stored
 // there.
 func (t *Txn) Borrows(databases []uint8) bool {
 	in := func(i int) bool { return slices.Contains(databases, t.order.database(t.eng.Keys[i].Space)) }
@@ -78,12 +76,9 @@ func (t *Txn) Cleared(databases []uint8) {
 			continue
 		}
 		v := &t.vals[i]
-		if v.kind != record.String {
-			name, _ := collection.NameOf(v.data)
-			t.pages.all = slices.DeleteFunc(t.pages.all, func(p pageChange) bool { return name != 0 && p.id.name == name })
-		}
-		if v.name != 0 {
-			t.pages.all = slices.DeleteFunc(t.pages.all, func(p pageChange) bool { return p.id.name == v.name })
+		name, _ := v.pages()
+		if name != 0 || v.name != 0 {
+			t.pages.all = slices.DeleteFunc(t.pages.all, func(p pageChange) bool { return p.id.name == name || p.id.name == v.name })
 		}
 		t.eng.Old[i] = engine.Entry{}
 		t.load(i, &t.eng.Old[i])

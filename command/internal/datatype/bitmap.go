@@ -11,7 +11,7 @@ func bitmapRows() []Row {
 	return []Row{
 		{Name: "setbit", Arity: 4, Flags: Write | DenyOOM | Partial, Access: "RW access update", Run: cmdSetBit,
 			Grows: setBitGrows,
-			Since: "2.2.0", Complexity: "O(N) with a value of N bytes.", Syntax: "key offset:integer value:integer",
+			Since: "2.2.0", Complexity: "O(1)", Syntax: "key offset:integer value:integer",
 			Summary: "Sets a bit and returns its old value. The value grows if necessary."},
 		{Name: "getbit", Arity: 3, Flags: ReadOnly | Fast | Partial, Access: "RO access", Run: cmdGetBit,
 			Since: "2.2.0", Complexity: "O(1)", Syntax: "key offset:integer",
@@ -31,7 +31,7 @@ func bitmapRows() []Row {
 			Summary: "Combines values bit by bit (AND, OR, XOR, NOT) and stores the result in a key."},
 		{Name: "bitfield", Arity: -2, Flags: Write | DenyOOM | Partial, Access: "RW access update variable_flags",
 			Run: cmdBitField, Grows: bitFieldGrows,
-			Since: "3.2.0", Complexity: "O(N) with a value of N bytes, and O(1) for each operation.",
+			Since: "3.2.0", Complexity: "O(1) for each operation.",
 			Syntax: "key [operation(GET=encoding_offset{encoding offset:integer}|" +
 				"write{[OVERFLOW=wrap_sat_fail(WRAP|SAT|FAIL)] write_operation(SET=encoding_offset_value{encoding " +
 				"offset:integer value:integer}|INCRBY=encoding_offset_increment{encoding offset:integer " +
@@ -67,12 +67,12 @@ func (c *Call) bitmap(old []byte, n int) []byte {
 	return b
 }
 
-// bitAt returns a bit of a value. Bits beyond the end are 0.
-func bitAt(v []byte, at int64) byte {
-	if at>>3 >= int64(len(v)) {
-		return 0
+// byteAt returns a byte of the first key's string. Bytes beyond the end are 0.
+func (c *Call) byteAt(at int) byte {
+	if b := c.part(0, at, at+1); len(b) > 0 {
+		return b[0]
 	}
-	return v[at>>3] >> (7 - at&7) & 1
+	return 0
 }
 
 func cmdSetBit(c *Call) {
@@ -80,18 +80,13 @@ func cmdSetBit(c *Call) {
 	if c.Failed {
 		return
 	}
-	old, _ := c.Get(0)
-	was := bitAt(old, at)
-	if i := int(at >> 3); was != byte(bit) || i >= len(old) {
+	i, shift := int(at>>3), 7-at&7
+	old := c.byteAt(i)
+	was := old >> shift & 1
+	if was != byte(bit) || i >= c.size(0) {
 		part := c.scratch(1)
-		part[0] = 0
-		if i < len(old) {
-			part[0] = old[i]
-		}
-		part[0] ^= (was ^ byte(bit)) << (7 - at&7)
-		if !c.edit(0, i, part) {
-			return
-		}
+		part[0] = old ^ (was^byte(bit))<<shift
+		c.edit(0, i, part)
 		c.Notify('$', "setbit", 0)
 	}
 	c.W.Int(int64(was))
@@ -99,8 +94,7 @@ func cmdSetBit(c *Call) {
 
 func cmdGetBit(c *Call) {
 	if at := c.bitOffset(2); !c.Failed {
-		v, _ := c.Get(0)
-		c.W.Int(int64(bitAt(v, at)))
+		c.W.Int(int64(c.byteAt(int(at>>3)) >> (7 - at&7) & 1))
 	}
 }
 
@@ -125,11 +119,10 @@ func cmdBitOp(c *Call) {
 	}
 	size := 0
 	for i := 1; i < len(c.Keys); i++ {
-		v, ok := c.Get(i)
-		if !ok {
+		size = max(size, c.size(i))
+		if !c.Exists(i) {
 			c.Notify('m', "keymiss", i)
 		}
-		size = max(size, len(v))
 	}
 	if size == 0 {
 		if c.Exists(0) {
@@ -139,15 +132,13 @@ func cmdBitOp(c *Call) {
 		c.W.Int(0)
 		return
 	}
-	first, _ := c.Get(1)
 	c.willGrow(0, size)
-	out := c.bitmap(first, size)
+	out := c.bitmap(c.part(1, 0, size), size)
 	if op == bitNot {
 		op.combine(out, out)
 	}
 	for i := 2; i < len(c.Keys); i++ {
-		v, _ := c.Get(i)
-		op.combine(out, v)
+		op.combine(out, c.part(i, 0, size))
 	}
 	c.Set(0, out, 0)
 	c.Notify('$', "set", 0)
@@ -207,8 +198,8 @@ func fromEnd(i, total int64) int64 {
 
 // cmdBitCount, like Redis, does not check the range if the key does not exist.
 func cmdBitCount(c *Call) {
-	v, ok := c.Get(0)
-	if !ok {
+	size := c.size(0)
+	if !c.Exists(0) {
 		c.W.Int(0)
 		return
 	}
@@ -227,9 +218,29 @@ func cmdBitCount(c *Call) {
 	default:
 		c.Fail(ErrSyntax)
 	}
-	if from, to := bitSpan(start, end, inBits, len(v)); !c.Failed && !c.usesMuch(int((to-from)>>3)) {
-		c.W.Int(countBits(v, from, to))
+	if c.Failed {
+		return
 	}
+	n := int64(0)
+	from, to := bitSpan(start, end, inBits, size)
+	c.eachPiece(from, to, func(piece []byte, first int64) bool {
+		n += countBits(piece, max(from-first, 0), min(to-first, 8*int64(len(piece))))
+		return true
+	})
+	c.W.Int(n)
+}
+
+// eachPiece passes the bytes of the first key's string that have the bits from..to to visit, until that returns false.
+// first is the number of the first bit of a piece.
+func (c *Call) eachPiece(from, to int64, visit func(piece []byte, first int64) bool) {
+	first := from &^ 7
+	for piece := range c.Txn.Pieces(c.Keys[0], int(from>>3), int((to+7)>>3)) {
+		if !visit(piece, first) {
+			break
+		}
+		first += 8 * int64(len(piece))
+	}
+	c.proceed()
 }
 
 // countBits counts the bits that are 1 in from..to.
@@ -263,8 +274,8 @@ func cmdBitPos(c *Call) {
 	if c.Failed {
 		return
 	}
-	v, ok := c.Get(0)
-	if !ok {
+	size := c.size(0)
+	if !c.Exists(0) {
 		c.W.Int(-bit) // a missing value counts as endless zeros
 		return
 	}
@@ -272,8 +283,14 @@ func cmdBitPos(c *Call) {
 	if c.Failed {
 		return
 	}
-	from, to := bitSpan(start, end, inBits, len(v))
-	at := findBit(v, from, to, byte(bit))
+	at := int64(-1)
+	from, to := bitSpan(start, end, inBits, size)
+	c.eachPiece(from, to, func(piece []byte, first int64) bool {
+		if n := findBit(piece, max(from-first, 0), min(to-first, 8*int64(len(piece))), byte(bit)); n >= 0 {
+			at = first + n
+		}
+		return at < 0
+	})
 	if at < 0 && bit == 0 && len(c.Args) < 5 && from < to {
 		at = to // the zeros after a value count, unless the client gave an end
 	}

@@ -9,64 +9,57 @@ func cmdBitField(c *Call) {
 	if c.Failed {
 		return
 	}
-	size := 0                  // bytes that the writes need; 0 if there are none
-	from, to := math.MaxInt, 0 // the bytes that the operations use
+	size := 0 // bytes that the writes need; 0 if there are none
 	for i := range ops {
-		op := &ops[i]
-		end := int((op.at+int64(op.bits)-1)>>3) + 1
-		from, to = min(from, int(op.at>>3)), max(to, end)
-		if op.kind != fieldGet {
-			size = max(size, end)
+		if _, to := ops[i].span(); ops[i].kind != fieldGet {
+			size = max(size, to)
 		}
 	}
 	if size > 0 && c.Row.has(ReadOnly) {
 		c.Fail("ERR BITFIELD_RO only supports the GET subcommand")
 		return
 	}
-	v, _ := c.Get(0)
-	if size > 0 {
-		to = max(size, min(to, len(v))) // beyond both are only zeros
-		if c.usesMuch(to - from) {
-			return
-		}
-		c.willGrow(0, size)
-		part := c.bitmap(v[min(from, len(v)):min(to, len(v))], to-from)
-		for i := range ops {
-			ops[i].at -= int64(from) << 3
-		}
-		if (c.runFieldOps(ops, part) || size > len(v)) && c.edit(0, from, part[:size-from]) {
-			c.Notify('$', "setbit", 0)
-		}
-		return
+	changed := size > c.size(0)
+	if changed { // even if all writes fail
+		c.edit(0, size-1, c.bitmap(nil, 1))
 	}
 	if !c.Exists(0) && !c.Row.has(ReadOnly) { // otherwise countLookups does this
 		c.Notify('m', "keymiss", 0)
 	}
-	c.runFieldOps(ops, v)
+	c.W.Array(len(ops))
+	for _, op := range ops {
+		changed = c.runFieldOp(op) || changed
+	}
+	if changed {
+		c.Notify('$', "setbit", 0)
+	}
 }
 
-// runFieldOps runs the operations on v, replies, and reports whether v has changed.
-func (c *Call) runFieldOps(ops []fieldOp, v []byte) (changed bool) {
-	c.W.Array(len(ops))
-	for i := range ops {
-		op := &ops[i]
-		old := op.read(v)
-		if op.kind == fieldGet {
-			c.W.Int(op.number(old))
-			continue
-		}
-		result, ok := op.result(old)
-		if !ok {
-			c.W.Null() // OVERFLOW FAIL
-			continue
-		}
-		op.write(v, result)
-		changed = changed || result != old
-		if op.kind == fieldSet {
-			result = old
-		}
-		c.W.Int(op.number(result))
+// runFieldOp runs an operation, replies, and reports whether the string has changed.
+func (c *Call) runFieldOp(op fieldOp) (changed bool) {
+	from, to := op.span()
+	v := c.part(0, from, to)
+	op.at &= 7
+	old := op.read(v)
+	if op.kind == fieldGet {
+		c.W.Int(op.number(old))
+		return false
 	}
+	result, ok := op.result(old)
+	if !ok {
+		c.W.Null() // OVERFLOW FAIL
+		return false
+	}
+	changed = result != old
+	if changed {
+		v = c.bitmap(v, 0)
+		op.write(v, result)
+		c.edit(0, from, v)
+	}
+	if op.kind == fieldSet {
+		result = old
+	}
+	c.W.Int(op.number(result))
 	return changed
 }
 
@@ -158,6 +151,11 @@ const (
 	overflowSat                       // use the nearest number that fits
 	overflowFail                      // do not write
 )
+
+// span returns the half-open range of the bytes that have the field.
+func (op *fieldOp) span() (from, to int) {
+	return int(op.at >> 3), int((op.at+int64(op.bits)-1)>>3) + 1
+}
 
 // read returns the bits of the field. Bits beyond the end of the value are 0.
 func (op *fieldOp) read(v []byte) (field uint64) {

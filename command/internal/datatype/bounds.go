@@ -31,8 +31,7 @@ func (c *Call) willGrow(i, size int) {
 	if most == 0 {
 		return
 	}
-	old, _ := c.Txn.Get(c.Keys[i])
-	growth := size - len(old)
+	growth := size - c.Txn.Size(c.Keys[i])
 	tooLarge := int64(growth) > most
 	if c.InExec { // Scratched is an upper bound of Growth, and is quicker
 		tooLarge = growth >= leastGrowth && c.Txn.Scratched()+int64(growth) > maxGrowth && c.Txn.Growth()+growth > maxGrowth

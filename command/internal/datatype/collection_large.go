@@ -1,7 +1,6 @@
 package datatype
 
 import (
-	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -12,11 +11,7 @@ const quickPages = 4096
 // LeaveToCopy reports whether the command must run again without locks, because it copies the i-th key,
 // which has more pages. The handler then returns at once.
 func (c *Call) LeaveToCopy(i int) bool {
-	body, _ := c.Txn.Get(c.Keys[i])
-	if !c.MayLeave() || !replica.HasPages(c.Txn.Type(c.Keys[i]), body) {
-		return false
-	}
-	if _, next := collection.NameOf(body); next <= quickPages {
+	if _, next := c.Txn.PagesOf(c.Keys[i]); !c.MayLeave() || next <= quickPages {
 		return false
 	}
 	c.Txn.Leave()

@@ -11,27 +11,26 @@ func expiryRows() []Row {
 	const (
 		condition = " [condition(NX|XX|GT|LT)]"
 		constant  = "O(1)"
-		rewrites  = "O(N) with a value of N bytes."
 	)
 	return []Row{
-		{Name: "expire", Arity: -3, Flags: Write | Fast, Access: "RW update",
+		{Name: "expire", Arity: -3, Flags: Write | Fast | BatchableLocally, Access: "RW update",
 			Run:   func(c *Call) { c.expire(1000, false) },
-			Since: "1.0.0", Complexity: rewrites, Syntax: "key seconds:integer" + condition,
+			Since: "1.0.0", Complexity: constant, Syntax: "key seconds:integer" + condition,
 			Summary: "Sets the expiry of a key in seconds from now."},
-		{Name: "pexpire", Arity: -3, Flags: Write | Fast, Access: "RW update",
+		{Name: "pexpire", Arity: -3, Flags: Write | Fast | BatchableLocally, Access: "RW update",
 			Run:   func(c *Call) { c.expire(1, false) },
-			Since: "2.6.0", Complexity: rewrites, Syntax: "key milliseconds:integer" + condition,
+			Since: "2.6.0", Complexity: constant, Syntax: "key milliseconds:integer" + condition,
 			Summary: "Sets the expiry of a key in milliseconds from now."},
-		{Name: "expireat", Arity: -3, Flags: Write | Fast, Access: "RW update",
+		{Name: "expireat", Arity: -3, Flags: Write | Fast | BatchableLocally, Access: "RW update",
 			Run:   func(c *Call) { c.expire(1000, true) },
-			Since: "1.2.0", Complexity: rewrites, Syntax: "key unix-time-seconds:unix-time" + condition,
+			Since: "1.2.0", Complexity: constant, Syntax: "key unix-time-seconds:unix-time" + condition,
 			Summary: "Sets the expiry of a key as a Unix time in seconds."},
-		{Name: "pexpireat", Arity: -3, Flags: Write | Fast, Access: "RW update",
+		{Name: "pexpireat", Arity: -3, Flags: Write | Fast | BatchableLocally, Access: "RW update",
 			Run:   func(c *Call) { c.expire(1, true) },
-			Since: "2.6.0", Complexity: rewrites, Syntax: "key unix-time-milliseconds:unix-time" + condition,
+			Since: "2.6.0", Complexity: constant, Syntax: "key unix-time-milliseconds:unix-time" + condition,
 			Summary: "Sets the expiry of a key as a Unix time in milliseconds."},
-		{Name: "persist", Arity: 2, Flags: Write | Fast, Access: "RW update", Run: cmdPersist,
-			Since: "2.2.0", Complexity: rewrites, Syntax: "key",
+		{Name: "persist", Arity: 2, Flags: Write | Fast | BatchableLocally, Access: "RW update", Run: cmdPersist,
+			Since: "2.2.0", Complexity: constant, Syntax: "key",
 			Summary: "Removes the expiry of a key."},
 		{Name: "ttl", Arity: 2, Flags: NoTouch | ReadOnly | Fast | MetaOnly, Access: "RO access",
 			Run:   func(c *Call) { c.expiry(1000, false) },

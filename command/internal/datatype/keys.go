@@ -73,12 +73,21 @@ func (c *Call) CopyValue(v []byte) {
 	c.added(1)
 }
 
-// rename moves the value and expiry of the first key to the second key.
+// MoveValue moves the value and the expiry of the first key to the second key.
+func (c *Call) MoveValue() {
+	if !c.Txn.Paged(c.Keys[0]) {
+		c.willGrow(1, c.Txn.Size(c.Keys[0]))
+	}
+	c.replaced(0)
+	c.Txn.Move(c.Keys[0], c.Keys[1])
+	c.Notify('n', "new", 1)
+	c.added(1)
+}
+
+// rename is MoveValue for RENAME, which keeps the use of the key.
 func (c *Call) rename() {
-	v, _ := c.Txn.Get(c.Keys[0])
-	c.CopyValue(v)
+	c.MoveValue()
 	c.Txn.SetUse(c.Keys[1], c.settings().Eviction.Touch(c.Txn.UseOf(c.Keys[0]), c.Now))
-	c.Del(0)
 	c.Notify('g', "rename_from", 0)
 	c.Notify('g', "rename_to", 1)
 }

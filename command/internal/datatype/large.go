@@ -3,38 +3,45 @@ package datatype
 import (
 	"slices"
 
-	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
 )
 
-// usesMuch reports whether the command must be started after all, because it copies or reads n bytes. The
-// handler then returns at once.
-func (c *Call) usesMuch(n int) bool {
-	much := n >= engine.Large && c.Txn.InParts()
-	if much {
-		c.Txn.NeedsAll()
+// The methods here use a part of a string, which may be large. Like Get, they end the handler if the key has a value of
+// another type, or if the transaction must decide again.
+
+// size returns the length of the string under the i-th key, or 0 if there is none.
+func (c *Call) size(i int) int {
+	if c.Txn.Type(c.Keys[i]) != record.String && c.Exists(i) {
+		c.stop(ErrWrongType)
 	}
-	return much
+	return c.Txn.Size(c.Keys[i])
 }
 
-// edit writes to the string under the i-th key, from an offset on. Zeros fill a gap before it. It returns
-// false if the handler must return at once. After it, the handler must not use the string.
-func (c *Call) edit(i, at int, part []byte) bool {
-	if c.Txn.Edit(c.Keys[i], at, part) {
-		return true
+// part returns those of the bytes from..to that the string under the i-th key has. They are valid until it changes.
+func (c *Call) part(i, from, to int) []byte {
+	size := c.size(i)
+	b := c.Txn.Part(c.Keys[i], min(from, size), min(to, size))
+	c.proceed()
+	return b
+}
+
+// edit writes to the string under the i-th key, from an offset on. Zeros fill a gap before it.
+func (c *Call) edit(i, at int, part []byte) {
+	if size := max(c.size(i), at+len(part)); !c.Txn.EditsPages(c.Keys[i], size) {
+		c.willGrow(i, size)
 	}
-	old, _ := c.Txn.Get(c.Keys[i])
-	size := max(len(old), at+len(part))
-	if c.usesMuch(size) {
-		return false
+	if !c.Exists(i) {
+		c.Notify('n', "new", i)
 	}
-	c.willGrow(i, size)
-	b := c.scratch(size)
-	if n := move(b, old); n < at {
-		zero(b[n:at]) // scratch memory is not zeroed
+	c.Txn.Edit(c.Keys[i], at, part)
+	c.proceed()
+}
+
+// proceed ends the handler if the transaction could not read a string.
+func (c *Call) proceed() {
+	if c.Txn.Again() {
+		panic("a string cannot be read now") // see Interrupted
 	}
-	move(b[at:], part)
-	c.Set(i, b, c.ExpireAt(i))
-	return true
 }
 
 // step bounds a single copy or clear. The scheduler cannot interrupt one: until it ends, no other

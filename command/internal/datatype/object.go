@@ -28,6 +28,10 @@ const switchingPolicies = " Please note that when switching between policies at 
 	"some time to adjust."
 
 func cmdObjectEncoding(c *Call) {
+	if c.Txn.Paged(c.Keys[0]) {
+		c.W.BulkString("raw")
+		return
+	}
 	if v, ok := c.Txn.Get(c.Keys[0]); ok {
 		c.W.BulkString(EncodingOf(c.Txn.Type(c.Keys[0]), v))
 		return

@@ -54,7 +54,7 @@ func valueRows() []Row {
 func partRows() []Row {
 	return []Row{
 		{Name: "append", Arity: 3, Flags: Write | DenyOOM | Fast | Partial, Access: "RW insert", Run: cmdAppend,
-			Since: "2.0.0", Complexity: "O(N), N being the new length.", Syntax: "key value",
+			Since: "2.0.0", Complexity: "O(N) with N bytes appended.", Syntax: "key value",
 			Summary: "Appends bytes to the value of a key. A missing key counts as empty."},
 		{Name: "strlen", Arity: 2, Flags: ReadOnly | Fast | Partial, Access: "RO", Run: cmdStrLen,
 			Since: "2.2.0", Complexity: "O(1)", Syntax: "key",
@@ -67,7 +67,7 @@ func partRows() []Row {
 			Summary: "The old name of GETRANGE."},
 		{Name: "setrange", Arity: 4, Flags: Write | DenyOOM | Partial, Access: "RW update", Run: cmdSetRange,
 			Grows: setRangeGrows,
-			Since: "2.2.0", Complexity: "O(N), N being the new length.", Syntax: "key offset:integer value",
+			Since: "2.2.0", Complexity: "O(N) with N bytes written.", Syntax: "key offset:integer value",
 			Summary: "Overwrites a part of a value from an offset on. Zero bytes fill a gap before it."},
 		{Name: "lcs", Arity: -3, Flags: ReadOnly, First: 1, Last: 2, Access: "RO access", Run: cmdLCS,
 			Since: "7.0.0", Complexity: "O(N*M) with values of N and M bytes.",

@@ -9,13 +9,13 @@ import (
 func cmdMGet(c *Call) {
 	size := 0 // it may name a large key many times
 	for _, k := range c.Keys {
-		if v, _ := c.Txn.Get(k); c.Txn.Type(k) == record.String {
-			size += len(v)
+		if c.Txn.Type(k) == record.String {
+			size += c.Txn.Size(k)
 		}
 	}
 	c.W.Expect(size)
 	c.W.Array(len(c.Keys))
-	for i := range c.Keys {
+	for i := 0; i < len(c.Keys) && !c.W.TooLong(); i++ {
 		if v, ok := c.Txn.Get(c.Keys[i]); ok && c.Txn.Type(c.Keys[i]) == record.String {
 			c.W.Bulk(v)
 		} else {

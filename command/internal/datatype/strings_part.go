@@ -12,49 +12,40 @@ func (c *Call) tooLong(n, m int64) bool {
 }
 
 func cmdAppend(c *Call) {
-	old, found := c.Get(0)
-	more := c.Args[2]
-	if !found {
+	size, more := c.size(0), c.Args[2]
+	switch {
+	case !c.Exists(0):
 		c.Set(0, more, 0)
-		c.Notify('$', "append", 0)
-		c.W.Int(int64(len(more)))
+	case c.tooLong(int64(size), int64(len(more))):
 		return
-	}
-	size := len(old) + len(more)
-	if c.tooLong(int64(len(old)), int64(len(more))) || !c.edit(0, len(old), more) {
-		return
+	default:
+		c.edit(0, size, more)
 	}
 	c.Notify('$', "append", 0)
-	c.W.Int(int64(size))
+	c.W.Int(int64(size + len(more)))
 }
 
-func cmdStrLen(c *Call) {
-	v, _ := c.Get(0)
-	c.W.Int(int64(len(v)))
-}
+func cmdStrLen(c *Call) { c.W.Int(int64(c.size(0))) }
 
 // cmdGetRange implements GETRANGE and SUBSTR.
 func cmdGetRange(c *Call) {
 	if start, end := c.IntArg(2), c.IntArg(3); !c.Failed {
-		v, _ := c.Get(0)
-		if part := substring(v, start, end); !c.usesMuch(len(part)) {
-			c.W.Bulk(part)
-		}
+		from, to := byteSpan(start, end, int64(c.size(0)))
+		c.W.Bulk(c.part(0, from, to))
 	}
 }
 
-// substring returns the part of v between two offsets, including both. Negative offsets count from
-// the end. Offsets before the start mean the start.
-func substring(v []byte, start, end int64) []byte {
-	n := int64(len(v))
+// byteSpan converts two offsets in a string of n bytes, including both, to the half-open range from..to. Negative
+// offsets count from the end. Offsets before the start mean the start.
+func byteSpan(start, end, n int64) (from, to int) {
 	if start < 0 && end < 0 && start > end {
-		return nil // compares the offsets as given, even if both are before the start
+		return 0, 0 // compares the offsets as given, even if both are before the start
 	}
 	start, end = fromEnd(start, n), min(fromEnd(end, n), n-1)
 	if start > end {
-		return nil
+		return 0, 0
 	}
-	return v[start : end+1]
+	return int(start), int(end + 1)
 }
 
 func cmdSetRange(c *Call) {
@@ -65,18 +56,15 @@ func cmdSetRange(c *Call) {
 	if c.Failed {
 		return
 	}
-	old, _ := c.Get(0)
-	part := c.Args[3]
+	size, part := c.size(0), c.Args[3]
 	if len(part) == 0 {
-		c.W.Int(int64(len(old))) // changes nothing, whatever the offset is
+		c.W.Int(int64(size)) // changes nothing, whatever the offset is
 		return
 	}
 	if c.tooLong(offset, int64(len(part))) {
 		return
 	}
-	size := max(len(old), int(offset)+len(part))
-	if c.edit(0, int(offset), part) {
-		c.Notify('$', "setrange", 0)
-		c.W.Int(int64(size))
-	}
+	c.edit(0, int(offset), part)
+	c.Notify('$', "setrange", 0)
+	c.W.Int(int64(c.size(0)))
 }

@@ -180,10 +180,10 @@ func cmdGetEX(c *Call) {
 	c.W.Bulk(v)
 	switch {
 	case life.word.timed():
-		c.Set(0, v, expireAt)
+		c.Txn.SetExpiry(c.Keys[0], expireAt)
 		c.notifyMoved(expireAt, 0)
 	case life.word == lifePersist && c.ExpireAt(0) != 0:
-		c.Set(0, v, 0)
+		c.Txn.SetExpiry(c.Keys[0], 0)
 		c.Notify('g', "persist", 0)
 	}
 }
