@@ -1,12 +1,19 @@
 package node
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"math/bits"
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/transfer"
 )
 
 // awaitFormats makes a cluster use its logs, and waits until all members may put strings into pages.
@@ -158,5 +165,25 @@ func TestStringsInPagesOfACluster(t *testing.T) {
 		m.want(string(m.v), "GET", m.key)
 		m.want(512<<20, "STRLEN {s}sparse")
 		m.want([]any{1}, "BITFIELD {s}sparse GET u16 4294967280")
+	}
+
+	// A back-up has strings that are too large for one command.
+	value := make([]byte, 20<<20)
+	copy(value[5<<20:], "middle")
+	source := func(visit func(*rdb.Key) error) error {
+		return visit(&rdb.Key{Name: []byte("restored"), Value: rdb.Value{Type: rdb.String, Items: [][]byte{value}}})
+	}
+	server, err := transfer.Connect(t.Context(), &redis.Options{Addr: nodes[0].Addr()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	for _, store := range []func(context.Context, *transfer.Server, *transfer.Report, transfer.Source) error{transfer.Load, transfer.Merge} {
+		m.do("DEL", "restored")
+		if err := store(t.Context(), server, transfer.NewReport(t.Output(), io.Discard), source); err != nil {
+			t.Fatal(err)
+		}
+		m.want(len(value), "STRLEN restored")
+		m.want("middle", "GETRANGE restored", 5<<20, 5<<20+5)
 	}
 }

@@ -23,6 +23,8 @@ const (
 	batchBytes = 8 << 20
 	// wholeBytes is the size up to which a collection is one command. A cluster takes no command above 16 MB.
 	wholeBytes = 1 << 20
+	// wholeString is the same for a string.
+	wholeString = 15 << 20
 )
 
 // Load stores the keys of a source.
@@ -70,6 +72,7 @@ func (l *loader) add(k *rdb.Key) error {
 	case k.Type == rdb.Module:
 		l.report.fault(k.Database, k.Name, "not taken: "+k.Lost)
 		return nil
+	case k.Type == rdb.String && size > wholeString: // it is built in pieces
 	case k.Type == rdb.String && k.ExpireAt == 0: // RESTORE would move it to the log of its slot
 		o.args = []any{"SET", k.Name, k.Items[0]}
 	case k.Type == rdb.String:
@@ -138,7 +141,7 @@ func (s *Server) sendInOrder(ctx context.Context, ops []*op) error {
 	return nil
 }
 
-// inPieces builds a large collection with many commands. They must not be repeated, so after an error it starts again.
+// inPieces builds a large value with many commands. They must not be repeated, so after an error it starts again.
 func (l *loader) inPieces(k *rdb.Key) error {
 	ops := opsOn(k, pieces(k)...)
 	err := l.to.retry(l.ctx, func() error { return l.to.sendInOrder(l.ctx, ops) })

@@ -106,12 +106,12 @@ func (m *merger) create(keys []*rdb.Key) (existing []*rdb.Key, _ error) {
 	return existing, nil
 }
 
-// createCommand returns the command that creates a key unless it exists, or nil for a large collection.
+// createCommand returns the command that creates a key unless it exists, or nil for a large value.
 func createCommand(k *rdb.Key) []any {
 	switch {
 	case k.Size() <= wholeBytes:
 		return []any{"RESTORE", k.Name, k.ExpireAt, rdb.Dump(&k.Value), "ABSTTL"}
-	case k.Type != rdb.String:
+	case k.Type != rdb.String, k.Size() > wholeString:
 		return nil
 	case k.ExpireAt == 0:
 		return []any{"SET", k.Name, k.Items[0], "NX"}
@@ -119,7 +119,7 @@ func createCommand(k *rdb.Key) []any {
 	return []any{"SET", k.Name, k.Items[0], "NX", "PXAT", k.ExpireAt}
 }
 
-// temporaryLife is the time to live of a collection while it is built, in seconds.
+// temporaryLife is the time to live of a value while it is built, in seconds.
 const temporaryLife = 3600
 
 // keyError is an error that concerns only one key. It is a redis.Error, so it is not retried.
@@ -128,7 +128,7 @@ type keyError string
 func (e keyError) Error() string { return string(e) }
 func (keyError) RedisError()     {}
 
-// createInPieces builds a collection under a temporary name, and renames it unless its key exists. Each call uses
+// createInPieces builds a value under a temporary name, and renames it unless its key exists. Each call uses
 // another name, because the commands of a call that has failed may still take effect.
 func (m *merger) createInPieces(k *rdb.Key) (exists bool, _ error) {
 	check := opsOn(k, []any{"EXISTS", k.Name})

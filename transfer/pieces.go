@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,11 +15,11 @@ const (
 	pieceBytes = 64 << 10
 )
 
-// pieces returns the commands that build a collection. The first one deletes its key.
+// pieces returns the commands that build a large value. The first one deletes its key.
 func pieces(k *rdb.Key) [][]any {
 	all := [][]any{{"DEL", k.Name}}
 	name := map[rdb.Type]string{rdb.List: "RPUSH", rdb.Set: "SADD", rdb.Hash: "HSET", rdb.SortedSet: "ZADD"}[k.Type]
-	for i := 0; i < len(k.Items); {
+	for i := 0; i < len(k.Items) && k.Type != rdb.String; {
 		args := []any{name, k.Name}
 		for size := 0; i < len(k.Items) && len(args) < pieceItems && size < pieceBytes; i++ {
 			switch k.Type {
@@ -32,11 +33,25 @@ func pieces(k *rdb.Key) [][]any {
 		}
 		all = append(all, args)
 	}
-	if k.Type == rdb.Stream {
+	switch k.Type {
+	case rdb.String:
+		all = append(all, stringPieces(k.Name, k.Items[0])...)
+	case rdb.Stream:
 		all = append(all, streamPieces(k.Name, k.Log)...)
 	}
 	if k.ExpireAt != 0 {
 		all = append(all, []any{"PEXPIREAT", k.Name, k.ExpireAt})
+	}
+	return all
+}
+
+// stringPieces returns the commands that build a string. They leave out pieces of zeros, so a sparse string stays small.
+func stringPieces(name, value []byte) (all [][]any) {
+	for at := 0; at < len(value); at += pieceBytes {
+		end := min(at+pieceBytes, len(value))
+		if piece := value[at:end]; end == len(value) || bytes.Count(piece, []byte{0}) < len(piece) {
+			all = append(all, []any{"SETRANGE", name, at, piece})
+		}
 	}
 	return all
 }
