@@ -189,8 +189,8 @@ type Engine interface {
 
 // Ordered is an optional interface of engines.
 type Ordered interface {
-	// InOrder reports whether Try never executes writes, and started writes take effect and become
-	// visible in the order of their start.
+	// InOrder reports whether started writes take effect and become visible in the order of their start,
+	// and Try never executes a write before them.
 	InOrder() bool
 }
 

@@ -6,8 +6,10 @@
 // or a [engine.Meta] means, or how a name maps to its slot.
 //
 // Invariants:
-//   - The index refers to the last value of each key in the log. That value is in the tail, or on disk
+//   - The index refers to the last whole value of each key in the log. That value is in the tail, or on disk
 //     in a segment that is in the table.
+//   - A dirty value is resident. It equals the value at its location with all later edits of its key, and the segments
+//     of these edits are pinned.
 //   - Segments keep their place in the order of the log; the output of a merge has the place of its
 //     input. If two segments overlap there, only the one with the higher number is valid.
 //   - A value is marked as dead if and only if the index does not refer to it. There are short

@@ -39,7 +39,7 @@ func modify(e *Engine, f func(old string) string, names ...string) error {
 			copy(t.New[i].Meta[:], t.New[i].Body)
 		}
 	})
-	return errors.Join(err, enginetest.Await(e, pos))
+	return errors.Join(err, e.Flush(), enginetest.Await(e, pos))
 }
 
 func appending(text string) func(string) string { return func(old string) string { return old + text } }
@@ -435,4 +435,37 @@ func TestFirstEditsWithoutFsync(t *testing.T) {
 		t.Errorf("%d segments; the one without a sync point must be complete and durable", len(all))
 	}
 	must(t, e.Close())
+}
+
+// TestLogEndsAtAGap loses an edit in a power loss, while later ones survive in the same segment or in the next.
+func TestLogEndsAtAGap(t *testing.T) {
+	for _, rotated := range []bool{false, true} {
+		fs := newMemFS()
+		o := quiet(fs)
+		e, err := load(o) // without goroutines, so that nothing is synced
+		must(t, err)
+		e.Advance()
+		must(t, errors.Join(e.format.Upgrade(), modify(e, appending(text(1, 200)), "key1")))
+		name := "data/" + segmentName(1)
+		before := len(fs.contents(name))
+		must(t, modify(e, appending("lost"), "key1"))
+		if rotated {
+			rotate(e)
+		}
+		must(t, errors.Join(modify(e, appending("later"), "key1"), modify(e, appending("later"), "key2")))
+		after := fs.killed()
+		e.start()
+		must(t, e.Close())
+		if rotated {
+			after.names[name].Truncate(before)
+		} else {
+			after.flip(name, int64(before))
+		}
+		o.FS = after
+		wantStopped(t, o, map[string]string{"key1": text(1, 200)})
+		e = open(t, o)
+		want(t, e, "key1", text(1, 200))
+		want(t, e, "key2", "")
+		must(t, e.Close())
+	}
 }
