@@ -74,3 +74,20 @@ func TestCostOfChanges(t *testing.T) {
 		}
 	}
 }
+
+// TestRoomInLeavesByScore: a set that was loaded in order takes a member anywhere without a split.
+func TestRoomInLeavesByScore(t *testing.T) {
+	z, _ := OpenSortedSet(nil)
+	for i := range 5000 {
+		z.Set(fmt.Appendf(nil, "player:%d", 10000+i), float64(i))
+		z.Settle()
+	}
+	before := z.base().pages.next
+	for i := 0; i < 20; i++ {
+		z.Set(fmt.Appendf(nil, "player:%d", 10000+i), float64(500+200*i))
+		z.Settle()
+	}
+	if n := z.base().pages.next - before; n > 0 {
+		t.Errorf("20 moves have added %d pages", n)
+	}
+}

@@ -18,6 +18,10 @@ var sizes = struct {
 // are.
 const minBranch = 8
 
+// A leaf by score that is left behind keeps 1/scoreRoom free. Scores change, and otherwise the first member that moves into
+// each leaf would split it.
+const scoreRoom = 8
+
 // where says where in its page an item was inserted. Many collections grow at one end. Then a page
 // there is split so that the other pages are full.
 type where uint8
@@ -132,11 +136,15 @@ func (t *tree) divide(p *page, w where) []part {
 func (t *tree) pack(flags byte, items []item, size int, w where) []part {
 	parts := make([]part, 1, 2)
 	from, sum := 0, 0
+	few := 1 // items of the part at the end where the page grows
+	if t.order == byScore && flags&branches == 0 {
+		few += len(items) / scoreRoom
+	}
 	for i := range items {
 		x := items[i].size()
 		full := sum+x/2 > size
 		if w != inside {
-			full = w == atStart && i == 1 || w == atEnd && i == len(items)-1
+			full = w == atStart && i == few || w == atEnd && i == len(items)-few
 		}
 		if i > from && full {
 			if s, ok := t.separator(flags, &items[i-1], &items[i]); ok {
