@@ -184,6 +184,8 @@ func (c *call) finishScript(s *script, err error, mark int) {
 		c.Txn.Leave()
 	case errors.Is(err, errAgain):
 		c.W.Truncate(mark)
+	case errors.Is(err, errChangesLost):
+		c.loseChanges(mark)
 	case errors.As(err, &failed):
 		c.FailInstead(mark, datatype.Clean([]byte(failed.Text))+placeOf(s, failed))
 	case errors.Is(err, lua.ErrKilled):
@@ -200,6 +202,11 @@ func (c *call) finishScript(s *script, err error, mark int) {
 // cannot be told from those of the other commands, so the whole EXEC fails.
 func (c *call) abandon(mark int, text string) {
 	c.Txn.Abandon()
+	c.failTransaction(mark, text)
+}
+
+// failTransaction replies an error for a transaction whose changes were reverted.
+func (c *call) failTransaction(mark int, text string) {
 	c.dropEvents()
 	c.FailInstead(mark, text)
 	if c.exec != nil {

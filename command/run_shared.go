@@ -14,8 +14,10 @@ var errChangesLost = errors.New(datatype.ErrDamaged)
 // unshare stores the shared collections whose bodies the command may read. It may panic like a handler.
 func (c *call) unshare() {
 	switch r := c.row; {
+	case r.spec != nil && r.spec.Patterns:
+		c.StoreShared()
 	case r.has(typed), r.isMetaOnly(c.Args):
-	case r.spec == nil || r.spec.Patterns:
+	case r.spec == nil:
 		c.StoreShared()
 	default:
 		c.StoreSharedKeys()
@@ -51,6 +53,13 @@ func (x *exec) storeShared() {
 		x.call.storeShared()
 	}
 	if x.shared.Lost() {
-		x.call.abandon(x.from, errChangesLost.Error())
+		x.call.loseChanges(x.from)
 	}
+}
+
+// loseChanges is abandon for errChangesLost. Without locks, a page may be missing only because another client has changed
+// the collection. So the transaction must still run again after a conflict, which Txn.Abandon would prevent.
+func (c *call) loseChanges(mark int) {
+	c.Txn.Revert()
+	c.failTransaction(mark, errChangesLost.Error())
 }

@@ -1,9 +1,12 @@
 package command
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/rldb/rldb/command/internal/datatype"
@@ -15,7 +18,7 @@ var sharingCommands = strings.Split("HSET K E E,HSETNX K E E,HINCRBY K E N,HINCR
 	"LMOVE K K LEFT RIGHT,LMPOP 2 K K RIGHT COUNT N,LRANGE K N N,SADD K E E,SREM K E,SMOVE K K E,SUNIONSTORE K K K,"+
 	"SCARD K,ZADD K N E N E,ZINCRBY K N E,ZREM K E,ZPOPMIN K,ZPOPMAX K N,ZREMRANGEBYRANK K N N,ZREMRANGEBYSCORE K N N,"+
 	"ZRANGESTORE K K N N,ZUNIONSTORE K 2 K K,ZRANK K E,ZMPOP 1 K MIN COUNT N,DEL K,EXPIRE K 1000,PEXPIREAT K 1,PERSIST K,"+
-	"RENAME K K,COPY K K REPLACE,TYPE K,EXISTS K,SORT K ALPHA BY E GET *->E,SORT K ALPHA STORE K,OBJECT ENCODING K", ",")
+	"RENAME K K,COPY K K REPLACE,TYPE K,EXISTS K,SORT K ALPHA BY E GET *->1,SORT K ALPHA STORE K,OBJECT ENCODING K", ",")
 
 // sharingKeys is the number of keys that they use.
 const sharingKeys = 12
@@ -51,6 +54,7 @@ func TestSharedCollections(t *testing.T) {
 			redis.pcall(unpack(ARGV, at + 1, at + ARGV[at]))
 			at = at + ARGV[at] + 1
 		end`
+	inOneSlot(t)
 	c := dialGeneric(t, newGenericNode(t, 2).addr)
 	contents := func() (all string) {
 		for key := range sharingKeys {
@@ -103,6 +107,80 @@ func TestSharedCollectionInTrouble(t *testing.T) {
 		exec := c.do("EXEC")
 		if length := c.do("LLEN", "small"); eval != x.eval || exec != x.exec || length != x.len {
 			t.Errorf("got %s, %s and %s, want %s, %s and %s", eval, exec, length, x.eval, x.exec, x.len)
+		}
+	}
+}
+
+// TestSortSeesSharedHashes sorts by hashes that earlier commands of the same transaction have changed.
+func TestSortSeesSharedHashes(t *testing.T) {
+	notByCoordinator(t, "SORT has no patterns")
+	c := dialGeneric(t, newGenericNode(t, 2).addr)
+	c.do("RPUSH", "ids", "a")
+	c.do("HSET", "of:a", "n", "0")
+	for _, sort := range []string{"SORT", "SORT_RO"} {
+		c.do("MULTI")
+		c.do("HSET", "of:a", "n", "exec")
+		c.do(sort, "ids", "ALPHA", "GET", "of:*->n")
+		if got, want := c.do("EXEC"), `[:0 ["exec"]]`; got != want {
+			t.Errorf("%s in an EXEC: got %s, want %s", sort, got, want)
+		}
+		const script = "redis.call('HSET', 'of:a', 'n', 'eval') return redis.call(ARGV[1], 'ids', 'ALPHA', 'GET', 'of:*->n')"
+		if got, want := c.do("EVAL", script, "0", sort), `["eval"]`; got != want {
+			t.Errorf("%s in a script: got %s, want %s", sort, got, want)
+		}
+	}
+}
+
+// interrupter is a handler of a log that calls a function once, at the next line of a script.
+type interrupter struct {
+	lineCounter
+	next *atomic.Pointer[func()]
+}
+
+func (h interrupter) Handle(_ context.Context, r slog.Record) error {
+	if r.Message != "a script says" {
+		return nil
+	}
+	f := h.next.Swap(nil)
+	if f != nil {
+		(*f)()
+	}
+	return nil
+}
+
+// TestSharedCollectionMeetsAConflict removes pages of a list while a transaction without locks has changes for them.
+func TestSharedCollectionMeetsAConflict(t *testing.T) {
+	notByCoordinator(t, "a transaction without locks keeps its slot to itself")
+	const (
+		leave = "redis.call('DBSIZE') "
+		push  = "redis.call('LLEN', KEYS[1]) local n = redis.call('RPUSH', KEYS[1], 'a') "
+		pause = "redis.log(redis.LOG_WARNING, 'pause') "
+	)
+	var next atomic.Pointer[func()]
+	n := newGenericNodeOn(t, testEngine(), 2, func(s *Server) {
+		s.log = slog.New(interrupter{lineCounter{Handler: slog.DiscardHandler}, &next})
+	})
+	c, other := dialGeneric(t, n.addr), dialGeneric(t, n.addr)
+	trim := func() { other.do("LTRIM", "l", "0", "49") }
+	for _, x := range []struct {
+		commands [][]string
+		want     string
+	}{
+		{[][]string{{"EVAL", leave + push + pause + "return n", "1", "l"}}, ":51"},
+		{[][]string{{"EVAL", leave + push + pause + "return redis.call('LINDEX', KEYS[1], -1)", "1", "l"}}, `"a"`},
+		{[][]string{{"MULTI"}, {"EVAL", leave + pause + "return 1", "1", "l"}, {"LLEN", "l"}, {"RPUSH", "l", "a"}, {"EXEC"}}, "[:1 :50 :51]"},
+	} {
+		c.do("DEL", "l")
+		for range 100 {
+			c.do("RPUSH", "l", strings.Repeat("x", 1000))
+		}
+		next.Store(&trim)
+		got := ""
+		for _, words := range x.commands {
+			got = c.do(words...)
+		}
+		if length := c.do("LLEN", "l"); got != x.want || length != ":51" {
+			t.Errorf("%v: got %s and the length %s, want %s and :51", x.commands, got, length, x.want)
 		}
 	}
 }
