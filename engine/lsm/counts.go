@@ -171,7 +171,7 @@ func (c *counts) rebuild(db *pebble.DB) error {
 		k, valid := parseKey(it.Key())
 		lazy := it.LazyValue()
 		if valid { // also if the value is damaged: a slot without entries is never read
-			c.add(k.Slot, k.Space, 1, liveBytes(len(k.Name), lazy.Len()-valueHead))
+			c.add(k.Slot, k.Space, 1, liveBytes(len(k.Name), max(lazy.Len()-valueHead, 0)))
 		}
 	}
 	return errors.Join(it.Error(), it.Close())

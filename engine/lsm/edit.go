@@ -27,8 +27,10 @@ const (
 
 	// A read from Pebble applies all edits since the last whole value, unless a compaction has done that. So
 	// some changes are stored whole. Chance decides, because the cache may have forgotten the earlier edits.
-	meanEdits = 256 // on average there are at most this many edits between two whole values,
-	meanSizes = 4   // and they have at most this many times the size of the value
+	// The probability that a mean is exceeded n times over is about e to the power of -n, whatever clients do.
+	meanEdits  = 256      // on average there are at most this many edits between two whole values,
+	meanSizes  = 4        // they have at most this many times the size of the value,
+	meanCopied = 16 * mib // and a read copies at most this many bytes, because each edit copies the value
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -39,7 +41,7 @@ type editor struct{ difference, operand []byte }
 // edit returns the operand that turns one value into another, or nil if the value should be stored whole. The
 // result is valid until the next call.
 func (e *editor) edit(before, after []byte) []byte {
-	if before == nil || len(after) < leastEdited || rand.IntN(meanEdits) == 0 {
+	if before == nil || len(after) < leastEdited || rand.IntN(min(meanEdits, max(meanCopied/len(after), 1))) == 0 {
 		return nil
 	}
 	var ok bool

@@ -289,3 +289,32 @@ func FuzzApplyEdits(f *testing.F) {
 		}
 	})
 }
+
+// TestChainsOfEditsAreBounded counts the bytes that a read would copy, if no compaction had applied the edits.
+func TestChainsOfEditsAreBounded(t *testing.T) {
+	const size, changes = 2 * mib, 300
+	before, after := make([]byte, size), make([]byte, size)
+	after[0] = 1
+	var e editor
+	whole := 0
+	for range changes {
+		if e.edit(before, after) == nil {
+			whole++
+		}
+	}
+	if copied := changes * size / max(whole, 1); copied > 64*mib || whole == changes {
+		t.Errorf("%d of %d changes are stored whole, so a read copies %d bytes", whole, changes, copied)
+	}
+}
+
+// TestCachedValuesAreNotUsedBytes: the cache of values does not count against maxmemory.
+func TestCachedValuesAreNotUsedBytes(t *testing.T) {
+	e := on(t, vfs.NewMem(), &faults{}, engine.FsyncNo)
+	e.stopKeeper() // so that the figure of the memtables stays
+	before := e.UsedBytes()
+	must(t, put(e, 1, "k", noise(1, 10_000)))
+	if used := e.UsedBytes(); used != before || e.values.bytes() < 10_000 {
+		t.Errorf("UsedBytes has grown by %d, with %d bytes in the cache", used-before, e.values.bytes())
+	}
+	must(t, e.Close())
+}

@@ -24,7 +24,7 @@ const (
 )
 
 // errShort means that Pebble has returned a key or value that this engine cannot have written. The merger
-// returns such a value for damaged edits.
+// returns such a value for damaged edits. The entry's meta is lost then, too.
 var errShort = errors.New("a key or value is cut short, or an edit does not fit its value")
 
 // keySize returns the length of Pebble's key for k.

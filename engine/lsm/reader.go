@@ -76,6 +76,7 @@ func (s *stopped) Each(slot uint16, space uint8, visit func(engine.Key, engine.M
 	if err != nil {
 		return err
 	}
+	var damage error
 	for ok := it.First(); ok; ok = it.Next() {
 		b, err := it.ValueAndErr()
 		if err != nil {
@@ -83,12 +84,13 @@ func (s *stopped) Each(slot uint16, space uint8, visit func(engine.Key, engine.M
 		}
 		k, keyOK := parseKey(it.Key())
 		e, valueOK := parseValue(b)
-		if !keyOK || !valueOK {
-			return errors.Join(errShort, it.Close())
+		if !keyOK || !valueOK { // the later entries can still be read
+			damage = errShort
+			continue
 		}
 		visit(k, e.Meta)
 	}
-	return errors.Join(it.Error(), it.Close())
+	return errors.Join(damage, it.Error(), it.Close())
 }
 
 // Get implements engine.Reader.

@@ -6,9 +6,10 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// UsedBytes returns the memory of the caches and of the memtables. The latter may be a second old.
+// UsedBytes returns the memory of the block cache and of the memtables. The latter may be a second old. The cache of
+// values does not count, because it does not grow with the data.
 func (e *Engine) UsedBytes() int64 {
-	used := e.cache.Size() + e.values.bytes()
+	used := e.cache.Size()
 	if m := e.metrics.Load(); m != nil {
 		used += int64(m.MemTable.Size + m.MemTable.ZombieSize)
 	}

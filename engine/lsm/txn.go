@@ -1,6 +1,10 @@
 package lsm
 
-import "github.com/rldb/rldb/engine"
+import (
+	"errors"
+
+	"github.com/rldb/rldb/engine"
+)
 
 // maxBatch bounds the number of bytes that a transaction writes. Pebble's batches end at 4 GiB.
 const maxBatch = 3 << 30
@@ -11,6 +15,9 @@ type executor struct {
 	fetcher
 	held  held
 	bytes int // of the values that the transaction has read and written
+
+	damaged []int // indexes of its keys whose entries are lost: see readOwn
+	damage  error // of the last one
 }
 
 // newExecutor returns an executor. If waits is false, it waits neither for the disk nor for those who do.
@@ -56,7 +63,7 @@ func (x *executor) execute(t *engine.Txn) (ended bool) {
 // attempt returns false if t must be attempted again. It keeps the slots of the keys locked while it reads from
 // the disk, so that t is atomic.
 func (x *executor) attempt(t *engine.Txn) (ended bool) {
-	x.bytes = 0
+	x.bytes, x.damaged = 0, x.damaged[:0]
 	defer func() {
 		x.release()
 		x.held.unlock(!ended)
@@ -66,7 +73,7 @@ func (x *executor) attempt(t *engine.Txn) (ended bool) {
 	}
 	for i := range t.Keys {
 		var ok bool
-		t.Old[i], ok = x.read(t, &t.Keys[i], false)
+		t.Old[i], ok = x.readOwn(t, &t.Keys[i], i, false)
 		if !ok {
 			return t.Err != nil
 		}
@@ -78,6 +85,12 @@ func (x *executor) attempt(t *engine.Txn) (ended bool) {
 	if t.Again() {
 		return t.Err != nil
 	}
+	for _, i := range x.damaged {
+		if !changes(t, i) {
+			t.Err = x.damage
+			return true
+		}
+	}
 	if t.Mode != engine.Read {
 		x.write(t)
 	}
@@ -86,9 +99,12 @@ func (x *executor) attempt(t *engine.Txn) (ended bool) {
 }
 
 // Entry implements engine.Source.
-func (x *executor) Entry(t *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+func (x *executor) Entry(t *engine.Txn, k engine.Key, change bool) (engine.Entry, bool) {
 	if !x.held.try(k.Slot) {
 		return engine.Entry{}, false
+	}
+	if change {
+		return x.readOwn(t, &k, len(t.Keys), true)
 	}
 	return x.read(t, &k, true)
 }
@@ -108,6 +124,17 @@ func (x *executor) read(t *engine.Txn, k *engine.Key, detach bool) (e engine.Ent
 	x.bytes += len(value)
 	e, _ = parseValue(value)
 	return e, ok && (x.held.waits || x.bytes < engine.Large)
+}
+
+// readOwn is read for key i of t. If an edit of k does not fit and t needs no values, the entry is found, with a zero
+// meta. Then t fails unless it replaces or deletes the entry.
+func (x *executor) readOwn(t *engine.Txn, k *engine.Key, i int, detach bool) (e engine.Entry, ok bool) {
+	e, ok = x.read(t, k, detach)
+	if ok || t.Mode != engine.MetaOnly || !errors.Is(t.Err, errShort) {
+		return e, ok
+	}
+	x.damaged, x.damage, t.Err = append(x.damaged, i), t.Err, nil
+	return engine.Entry{Found: true}, true
 }
 
 // write executes the changes of t, or sets its error.
