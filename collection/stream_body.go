@@ -84,26 +84,37 @@ func (s *Stream) forget() {
 
 func (s *Stream) useIndexes() { s.layout, s.list.trees = &s.indexed, s.trees }
 
-func (s *Stream) hasIndexes() bool { return len(s.list.trees) > 1 }
+// Indexed reports whether the groups have the layout that Advance allows.
+func (s *Stream) Indexed() bool { return len(s.list.trees) > 1 }
 
 // Advance allows the stream to store its groups in a layout that version 0.2.0 cannot read. In that layout the cost of a
 // command does not depend on the number of groups and consumers. Call it after the stream was opened.
 func (s *Stream) Advance() { s.advanced = true }
 
-// maxConverted bounds the consumers and pending entries of a stream whose layout changes, because one command moves them
-// all. A stream with more keeps its layout until it has fewer.
-var maxConverted = int64(200_000)
+// maxConverted bounds the size of the indexes of a stream whose layout changes, in bytes. One command writes all of them,
+// and in a cluster it may write less than 16 MB. A stream that needs more keeps its layout until it needs less.
+var maxConverted = int64(8 << 20)
+
+// indexedSize estimates the bytes that groups of the listed layout need in indexes.
+func indexedSize(groups []*Group) (size int64) {
+	const item = 80  // without a name
+	const copies = 4 // of a name: in two indexes, and in the branches above
+	for _, g := range groups {
+		size += item*(1+g.consumers+g.pending) + copies*int64(len(g.Name))
+		for _, c := range g.listed.consumers {
+			size += copies * int64(len(c.Name))
+		}
+	}
+	return size
+}
 
 // convert moves the groups from the list into indexes, if that is allowed.
 func (s *Stream) convert() {
-	if !s.advanced || s.hasIndexes() {
+	if !s.advanced || s.Indexed() {
 		return
 	}
-	groups, items := s.listed.load(), int64(0)
-	for _, g := range groups {
-		items += g.consumers + g.pending
-	}
-	if items > maxConverted {
+	groups := s.listed.load()
+	if indexedSize(groups) > maxConverted {
 		return
 	}
 	pending := make([][]Pending, len(groups))
@@ -155,7 +166,7 @@ func (s *Stream) Append(b []byte) []byte {
 	for _, n := range [...]int64{s.Added, s.length, s.blocks.n} {
 		b = binary.AppendUvarint(b, uint64(n))
 	}
-	if s.hasIndexes() {
+	if s.Indexed() {
 		b, flags = binary.AppendUvarint(b, s.indexed.numbers), hasIndexes
 	}
 	return append(b, byte(len(b)-from)|flags)

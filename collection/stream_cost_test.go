@@ -90,14 +90,28 @@ func TestGroupCosts(t *testing.T) {
 func TestConversionIsBounded(t *testing.T) {
 	old := maxConverted
 	t.Cleanup(func() { maxConverted = old })
-	maxConverted = 31
 	s := teamStream(3, false)
+	maxConverted = indexedSize(s.Groups()) - 100 // more than one pending entry needs
 	s.Advance()
 	for i, want := range []bool{false, true} {
 		s.Group([]byte("team")).Acknowledge(StreamID{Ms: uint64(i + 1)})
 		before := describeStream(s)
-		if err := s.Check(nil); err != nil || s.hasIndexes() != want || describeStream(s) != before {
-			t.Errorf("after %d acknowledgements: %v, indexes %v\nbefore %s\n after %s", i+1, err, s.hasIndexes(), before, describeStream(s))
+		if err := s.Check(nil); err != nil || s.Indexed() != want || describeStream(s) != before {
+			t.Errorf("after %d acknowledgements: %v, indexes %v\nbefore %s\n after %s", i+1, err, s.Indexed(), before, describeStream(s))
 		}
+	}
+}
+
+// TestConversionFitsInOneCommand checks that a stream whose layout changes stays below what one command may write in a
+// cluster. Otherwise each write to its groups would fail.
+func TestConversionFitsInOneCommand(t *testing.T) {
+	s, _ := OpenStream(nil)
+	s.AddGroup([]byte("team"), StreamID{}, 0)
+	for i := range 80 {
+		s.Group([]byte("team")).See(fmt.Appendf(make([]byte, 100<<10), "%d", i), 1)
+	}
+	s.Advance()
+	if n := len(s.Append(nil)); n > 12<<20 {
+		t.Errorf("8 MB of names have become %d bytes", n)
 	}
 }

@@ -151,7 +151,7 @@ func (m *groupsModel) deleteGroup(*rapid.T) {
 func (m *groupsModel) reopen(t *rapid.T) {
 	converts := m.advanced && m.s.Changed() && len(m.groups) > 0
 	reopenStream(t, m.s, m.store)
-	if indexed := m.s.hasIndexes(); indexed && !m.advanced || converts && !indexed {
+	if indexed := m.s.Indexed(); indexed && !m.advanced || converts && !indexed {
 		t.Fatalf("advanced is %v, but hasIndexes is %v", m.advanced, indexed)
 	}
 	m.advanced = m.advanced || rapid.Bool().Draw(t, "advance")

@@ -208,6 +208,7 @@ func FuzzStream(f *testing.F) {
 	f.Add(s.Append(nil))
 	s.Advance()
 	f.Add(s.Append(nil))
+	f.Add(teamStream(8, true).Append(nil)) // its trees have branches
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer func() {
 			if r := recover(); r != nil && !IsDamage(r) {
