@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc64"
 
+	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/record"
@@ -72,9 +73,12 @@ func (c *Call) needsLog(collection bool) bool {
 	return c.Txn.NeedsLog()
 }
 
-// isWhole reports whether a body is an intact collection that needs no other pages.
+// isWhole reports whether a body is an intact collection that needs no other pages, in a layout that all versions read.
 func isWhole(kind record.Type, body []byte) bool {
 	x, err := replica.OpenCollection(kind, body)
+	if s, ok := x.(*collection.Stream); ok && s.Indexed() {
+		return false
+	}
 	return err == nil && !isMissing(kind, x) && !replica.HasPages(kind, body) && x.Check(nil) == nil
 }
 
