@@ -279,8 +279,8 @@ func (s *Store) sweeps() bool { return !s.sweepOff.Load() && !s.keeping.Load() }
 // Sync makes everything durable.
 func (s *Store) Sync() error { return s.eng.Sync() }
 
-// InOrder reports whether Try never executes writes, and started writes take effect in the order of
-// their start.
+// InOrder reports whether started writes take effect in the order of their start, and Try never executes
+// a write before them.
 func (s *Store) InOrder() bool {
 	o, ok := s.eng.(engine.Ordered)
 	return ok && o.InOrder()

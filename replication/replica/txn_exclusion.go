@@ -104,9 +104,9 @@ func (x *exclusion) awaitIdle() {
 // resumeAtOnce is the number of held writes that are started together. It is well below the engines' queues.
 const resumeAtOnce = 1024
 
-// end starts the writes that were held back. Only then can the next exclusion begin.
+// end starts the writes that were held back. Only then can the next exclusion begin, or Try execute a write, which would
+// otherwise overtake them.
 func (x *exclusion) end() {
-	x.on.Store(false)
 	x.mu.Lock()
 	backlog := len(x.held)
 	x.mu.Unlock()
@@ -135,6 +135,7 @@ func (x *exclusion) takeHeld() []heldWrite {
 	x.held = nil
 	if len(x.next) == 0 {
 		x.taken = false
+		x.on.Store(false)
 		return nil
 	}
 	x.next[0].resume()

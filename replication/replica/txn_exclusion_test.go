@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/memory"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
@@ -182,5 +183,43 @@ func TestAbandonedStepDoesNotRunAgain(t *testing.T) {
 	ended.Wait()
 	if v, _ := get(s, c, "k"); runs != 1 || v != "other1" || s.Keys() != 1 {
 		t.Errorf("after %d runs the key is %q, and there are %d keys", runs, v, s.Keys())
+	}
+}
+
+// beforeStart is an engine that calls a function once, when it is about to get a started transaction.
+type beforeStart struct {
+	engine.Engine
+	call func()
+}
+
+func (e *beforeStart) Start(t *engine.Txn) {
+	if call := e.call; call != nil {
+		e.call = nil
+		call()
+	}
+	e.Engine.Start(t)
+}
+
+// TestHeldWriteIsNotOvertaken sends a write when an exclusion ends, and the engine does not have the held one yet. Both
+// may be of one client if the engine executes writes in order.
+func TestHeldWriteIsNotOvertaken(t *testing.T) {
+	c, e := &clock{}, &beforeStart{Engine: memory.New()}
+	s := replica.Open(replica.Options{Engine: e, Manual: true, Clock: record.NewClock(c.now), Actor: 7,
+		Log: slog.New(slog.DiscardHandler)})
+	defer s.Close()
+	var ended sync.WaitGroup
+	overtook := true
+	excluding(s, c, func() {
+		send(s, c, &ended, func(x *replica.Txn) { add(x, 0) }, "k")
+		e.call = func() {
+			var later replica.Txn
+			later.Reset(s, replica.Write, c.now(), step(func(x *replica.Txn) { add(x, 0) }))
+			later.Key(replica.KeyOf([]byte("k")))
+			overtook = s.Try(&later)
+		}
+	})
+	ended.Wait()
+	if overtook {
+		t.Error("a write has overtaken one that was held back")
 	}
 }
