@@ -142,7 +142,8 @@ func (t *tree) pack(flags byte, items []item, size int, w where) []part {
 	}
 	for i := range items {
 		x := items[i].size()
-		full := sum+x/2 > size
+		// A branch keeps several children, however long their separators are. Otherwise each split adds a level.
+		full := sum+x/2 > size && (flags&branches == 0 || i-from >= minBranch/2)
 		if w != inside {
 			full = w == atStart && i == few || w == atEnd && i == len(items)-few
 		}
