@@ -34,6 +34,8 @@ type Records struct {
 	salvage  *salvage // the readable values, if the engine has found damage
 	tries    int      // number of attempts to salvage
 
+	paged pagedRecords // on a standalone node
+
 	found []engine.Key // newly found damaged records; their names must not be used
 }
 

@@ -17,7 +17,8 @@ func (s *Store) TryRecords(r *Records) bool {
 	}
 	for {
 		r.begin()
-		if !s.eng.Try(&r.eng) {
+		r.paged.trying = true
+		if !s.eng.Try(&r.eng) || r.paged.large {
 			return false
 		}
 		switch r.nextStep() {
@@ -79,6 +80,7 @@ func (s *Store) DoRecords(r *Records) {
 func (r *Records) begin() {
 	r.now = r.store.clock.Milli()
 	r.unhashed, r.stale = false, false
+	r.paged = pagedRecords{}
 	if r.salvage != nil {
 		r.eng.Mode = MetaOnly
 	}
@@ -149,6 +151,9 @@ func (r *Records) Decide(e *engine.Txn) {
 		if r.salvage != nil && e.Old[i].Found && r.salvage.got[i].damaged {
 			r.damage(i)
 		}
+		if r.isPaged(i) && !r.readPaged(i) {
+			return
+		}
 		if l := r.store.logged; l != nil && !r.inside {
 			var ok bool
 			x.logged, ok = l.holds(e, &e.Keys[i])
@@ -158,7 +163,7 @@ func (r *Records) Decide(e *engine.Txn) {
 		}
 	}
 	r.step.Decide(r)
-	if r.mode != Read {
+	if r.mode != Read && r.removePages() {
 		r.counted = true
 		for i := range r.recs {
 			r.save(i, &e.Old[i], &e.New[i])
@@ -217,6 +222,9 @@ func (r *Records) fail() {
 
 // report reports the changes, and logs newly found damage. It may wait, so no key may be locked.
 func (r *Records) report() {
+	if r.paged.frees {
+		r.store.garbage.Store(true)
+	}
 	r.reportChanges()
 	for i := range r.found {
 		r.store.log.Error("a record is damaged", "slot", r.found[i].Slot, "hash", r.found[i].Hash)

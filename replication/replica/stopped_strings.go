@@ -26,8 +26,13 @@ func decodeStored(e *engine.Entry) (s storedString, err error) {
 	return s, err
 }
 
+// entryGetter is the part of an engine.Reader that reads pages.
+type entryGetter interface {
+	Get(engine.Key) (engine.Entry, error)
+}
+
 // read passes the bytes of the string to visit, in order. They are wrong if it returns an error.
-func (s *storedString) read(r engine.Reader, visit func([]byte)) (err error) {
+func (s *storedString) read(r entryGetter, visit func([]byte)) (err error) {
 	read := func(page uint64) ([]byte, bool) {
 		var e engine.Entry
 		k, _ := pageID{s.paging.Name, page}.key(nil)
@@ -45,7 +50,7 @@ func (s *storedString) read(r engine.Reader, visit func([]byte)) (err error) {
 }
 
 // unpaged returns the record that a string in pages would have without them.
-func unpaged(r engine.Reader, e *engine.Entry) (record.Record, error) {
+func unpaged(r entryGetter, e *engine.Entry) (record.Record, error) {
 	s, err := decodeStored(e)
 	if err != nil {
 		return record.Record{}, err

@@ -34,7 +34,7 @@ func parseNote(m engine.Meta) (name, next uint64) {
 
 // noteKey returns the key of the note of record i. Keys of the same name in other databases have notes in other
 // slots. But a log has all its entries in one slot, so there the name begins with the space.
-func (t *Txn) noteKey(i int) engine.Key {
+func (t *transaction) noteKey(i int) engine.Key {
 	note := t.eng.Keys[i]
 	switch {
 	case t.store.ordered() == inLog:

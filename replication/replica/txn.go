@@ -76,6 +76,7 @@ type val struct {
 	data     []byte // a string that is not in pages, or the body of a collection
 	found    bool
 	changed  bool
+	toggles  bool // the saved change creates or removes the key; never set in a replicated store
 	expireAt int64
 	version  uint64
 	corrupt  bool
@@ -248,7 +249,7 @@ func (t *Txn) SetExpiry(i int, expireAt int64) {
 	}
 	v := &t.vals[i]
 	// A string often gets its first expiry right after it was set, and is only read from then on.
-	if v.kind == record.String && v.expireAt != 0 && t.mayPage(v, len(v.data)) {
+	if v.kind == record.String && v.expireAt != 0 && t.mayPage(v, 0, 0) {
 		t.moveToPages(v)
 	}
 	v.found, v.changed, v.edited = true, true, true

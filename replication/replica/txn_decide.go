@@ -90,6 +90,12 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if paged && !t.savePages(e) || t.journal != nil && !t.journal.end(t) {
 		t.fail()
 		t.rerun = true
+		return
+	}
+	for i := range t.vals {
+		if t.vals[i].toggles { // only now, or the next run would find that a watched key has changed
+			t.store.versionOfMissing(&e.Keys[i]).Add(1)
+		}
 	}
 }
 
@@ -206,9 +212,10 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 	}
 	if s.replicated {
 		s.intact(k)
-	}
-	if visible := old.Found && v.before.shown >= 0 && !lapsed; s.replicated || v.found != visible {
 		s.versionOfMissing(k).Add(1) // must precede entryChanged: see filler.next
+	} else {
+		visible := old.Found && v.before.shown >= 0 && !lapsed
+		v.toggles = v.found != visible
 	}
 	s.count(k, &v.tally, t.now)
 	if v.found || !lapsed {

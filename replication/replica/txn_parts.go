@@ -88,11 +88,11 @@ func (t *Txn) Pieces(i, from, to int) iter.Seq[[]byte] {
 // Paged reports whether the value of key i is a string in pages.
 func (t *Txn) Paged(i int) bool { return t.vals[i].paged() }
 
-// EditsPages reports whether Edit would leave the string of key i in pages, if it had size bytes then. Its length
+// EditsPages reports whether an Edit of n bytes at an offset would leave the string of key i in pages. Its length
 // costs nothing in that case.
-func (t *Txn) EditsPages(i, size int) bool {
+func (t *Txn) EditsPages(i, at, n int) bool {
 	v := &t.vals[i]
-	return v.paged() || t.mayPage(v, size)
+	return v.paged() || t.mayPage(v, at, n)
 }
 
 // Edit writes to the string of key i from an offset on. Zeros fill a gap before it. A missing key counts as
@@ -107,7 +107,7 @@ func (t *Txn) Edit(i, at int, part []byte) bool {
 	size := max(v.size(), at+len(part))
 	switch {
 	case v.paged():
-	case t.mayPage(v, size):
+	case t.mayPage(v, at, len(part)):
 		t.moveToPages(v)
 	case v.own && size <= cap(v.data), t.mayCopy(size):
 		t.editRecord(v, at, part)
@@ -115,6 +115,7 @@ func (t *Txn) Edit(i, at int, part []byte) bool {
 	if v.paged() {
 		t.editPages(v, at, part)
 	}
+	v.kind = record.String // a missing key has the type of its expired value
 	v.found, v.changed, v.edited = true, true, true
 	return !t.Again()
 }

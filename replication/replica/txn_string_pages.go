@@ -34,13 +34,17 @@ var zeros [record.MaxPage]byte
 // paged reports whether the value is a string in pages.
 func (v *val) paged() bool { return v.paging.Name != 0 }
 
-// mayPage reports whether a string moves to pages if it changes, and has size bytes then. The followers of a log get
-// the pages in one write, and half of that is left for other changes.
-func (t *Txn) mayPage(v *val, size int) bool {
-	if size <= mostInRecord || t.store.replicated || !t.Advanced() {
+// mayPage reports whether a string moves to pages if n bytes are written to it at an offset. The followers of a log get
+// the pages in one write. Half of that is left for other changes, and an eighth after these n bytes.
+func (t *Txn) mayPage(v *val, at, n int) bool {
+	if max(len(v.data), at+n) <= mostInRecord || t.store.replicated || !t.Advanced() {
 		return false
 	}
-	return t.journal == nil || t.journal.Most == 0 || t.parts.moved+len(v.data) <= t.journal.Most/2
+	if t.journal == nil || t.journal.Most == 0 {
+		return true
+	}
+	moved, most := t.parts.moved+len(v.data), t.journal.Most
+	return moved <= most/2 && moved+n <= most-most/8
 }
 
 // moveToPages moves a string from its record to pages. It does nothing if the step must run again.

@@ -116,6 +116,24 @@ func TestDamagedPagesOfAString(t *testing.T) {
 	}
 }
 
+// TestRecordsFreePages checks that no page or note is left after Records has removed a string in pages.
+func TestRecordsFreePages(t *testing.T) {
+	smallPages(t)
+	s := openPaged(t, memory.New())
+	defer s.Close()
+	s.do(Write, func(x *Txn) { x.Edit(0, 0, make([]byte, 40)) }, "k")
+	var r Records
+	r.Reset(s.Store, Write, recordStep(func(r *Records) { r.Drop(0) }))
+	r.Key(KeyOf([]byte("k")))
+	s.DoRecords(&r)
+	for s.Freeing() {
+		s.FreePages()
+	}
+	if n := s.eng.Stats().Keys; n != 0 || r.Err() != nil {
+		t.Errorf("%d entries are left; the error is %v", n, r.Err())
+	}
+}
+
 // TestNoPagesBeforeAdvance checks that a store writes the old format while older members may read it.
 func TestNoPagesBeforeAdvance(t *testing.T) {
 	smallPages(t)

@@ -27,7 +27,7 @@ func (c *Call) part(i, from, to int) []byte {
 
 // edit writes to the string under the i-th key, from an offset on. Zeros fill a gap before it.
 func (c *Call) edit(i, at int, part []byte) {
-	if size := max(c.size(i), at+len(part)); !c.Txn.EditsPages(c.Keys[i], size) {
+	if size := max(c.size(i), at+len(part)); !c.Txn.EditsPages(c.Keys[i], at, len(part)) {
 		c.willGrow(i, size)
 	}
 	if !c.Exists(i) {
