@@ -2,8 +2,10 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rldb/rldb/rdb"
 )
@@ -141,10 +143,33 @@ func (s *Server) sendInOrder(ctx context.Context, ops []*op) error {
 	return nil
 }
 
+// retryPieces is retry for a function that builds the value of k in pieces. A new cluster refuses a large string until
+// it uses pages, and only the first piece makes it prepare for that.
+func (s *Server) retryPieces(ctx context.Context, k *rdb.Key, build func() error) error {
+	err := s.retry(ctx, build)
+	if k.Type != rdb.String || !hasCode(err, "ERR the value is too large for a cluster") {
+		return err
+	}
+	if !s.awaitedPages {
+		s.awaitedPages = true
+		_ = s.retry(ctx, func() error { return s.checkPages(ctx) }) // build reports a failure
+	}
+	return s.retry(ctx, build)
+}
+
+// checkPages returns an error unless all nodes of a cluster put large strings into pages.
+func (s *Server) checkPages(ctx context.Context) error {
+	replies, err := s.everywhere(ctx, 0, "CLUSTER", "INFO")
+	if err == nil && strings.Contains(fmt.Sprint(replies...), "rldb_formats_advanced:0") {
+		return errors.New("the cluster does not use its newest formats")
+	}
+	return err
+}
+
 // inPieces builds a large value with many commands. They must not be repeated, so after an error it starts again.
 func (l *loader) inPieces(k *rdb.Key) error {
 	ops := opsOn(k, pieces(k)...)
-	err := l.to.retry(l.ctx, func() error { return l.to.sendInOrder(l.ctx, ops) })
+	err := l.to.retryPieces(l.ctx, k, func() error { return l.to.sendInOrder(l.ctx, ops) })
 	if err == nil || general(err) {
 		return err
 	}

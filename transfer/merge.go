@@ -90,7 +90,7 @@ func (m *merger) create(keys []*rdb.Key) (existing []*rdb.Key, _ error) {
 	}
 	for _, k := range large {
 		var exists bool
-		err := m.to.retry(m.ctx, func() (err error) {
+		err := m.to.retryPieces(m.ctx, k, func() (err error) {
 			exists, err = m.createInPieces(k)
 			return err
 		})

@@ -27,6 +27,8 @@ type Server struct {
 	clients map[endpoint]*redis.Client
 	doubted map[place]bool // keys of commands that have failed, and may still take effect
 
+	awaitedPages bool // see retryPieces; a cluster with older members is awaited only once
+
 	// These are empty unless it is a cluster.
 	members   []string // their addresses, sorted
 	primaries []string // of each slot
