@@ -144,6 +144,7 @@ func (p *process) replicate(log *slog.Logger) {
 	if o.Schedule != nil && o.Schedule.Pieces {
 		own.Faults.Logs.SmallParts = true
 	}
+	own.Faults.Logs.ParksAll = o.Seed%3 != 1
 	if bugs.NoMarks {
 		own.Marks = nil
 	}

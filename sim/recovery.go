@@ -142,8 +142,13 @@ func loggedValues(key string, nodes []*node) (values []string) {
 		})
 		for _, s := range n.logOf(keyOf(key).Slot) {
 			claim, err := slotlog.DecodeClaim(s.data)
-			if string(s.key.Name) == key && err == nil && claim.Value != nil {
+			r, notRecord := record.Decode(s.data)
+			switch {
+			case string(s.key.Name) != key:
+			case err == nil && claim.Value != nil && !claim.Parked:
 				values = append(values, string(claim.Value.Value))
+			case notRecord == nil && r.Dot.Actor != slotlog.Shown: // it is parked
+				values = append(values, string(r.Value))
 			}
 		}
 	}

@@ -89,6 +89,7 @@ type Faults struct {
 	NoSecondLook   bool // a deposed leader takes its tentative writes as confirmed if they are in the log
 
 	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in pieces
+	ParksAll   bool // no fault: moves treat short values as they treat long ones
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.

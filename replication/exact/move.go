@@ -25,6 +25,8 @@ const (
 	moveBytes = 4 << 20
 	// claimBytes is the usual length of the change that stores a claim.
 	claimBytes = 80
+	// leastParked is the length from which the value of a claim is stored and sent only once: see replica.Standing.Park.
+	leastParked = 512
 )
 
 // reason describes the job that a move is made for.
@@ -141,6 +143,7 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 		}
 		changes := make([]byte, 0, claimBytes*len(keys))
 		for i := range claims {
+			changes = all[i].Park(changes, keys[i], &claims[i], log.leastParked())
 			changes = replica.AppendClaim(changes, keys[i], &claims[i], now, stamp)
 		}
 		covered, current, err := round > 0, false, error(nil)
@@ -171,6 +174,17 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 		}
 	}
 	return errMoveFailed
+}
+
+// leastParked returns the length from which values are parked at present.
+func (l *Log) leastParked() int {
+	switch {
+	case !l.advanced.Load():
+		return anySize
+	case l.o.Faults.ParksAll:
+		return 0
+	}
+	return leastParked
 }
 
 // apply stores changes and the state that follows. The caller must have acquired the slot.

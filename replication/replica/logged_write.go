@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/rldb/rldb/engine"
@@ -231,11 +232,12 @@ func (j *Journal) end(t *Txn) bool {
 // could succeed before the deletion is certain.
 func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	e, k, action := &t.eng, t.eng.Keys[i], t.eng.New[i].Action
-	exists := action == engine.Put || action == engine.Keep && e.Old[i].Found
+	exists := action == engine.Put || action == engine.Keep && e.Old[i].Found && !isParked(&e.Old[i])
 	var c slotlog.Claim
 	switch {
 	case j.settles != nil:
 		c.Rest, c.Deleted = j.settles[i].Rest, j.settles[i].Deleted
+		dropParked(t, i)
 	case action == engine.Keep, exists && e.Old[i].Found && !j.blind:
 		if !j.stamped {
 			return true
@@ -353,6 +355,9 @@ type Standing struct {
 	Settled bool // the key need not be moved to the log
 	Claim   slotlog.Claim
 	Plain   record.Versioned // zero if it is damaged
+
+	vacant bool // the key has no logged value
+	parked bool // its logged entry has the value of its claim
 }
 
 // Standings reads what this node has of some keys.
@@ -361,12 +366,21 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 	for i := range values {
 		values[i].Space = loggedSpace
 	}
+	var damage error
 	inLog := func(e *engine.Txn) {
+		damage = nil
 		for i := range all {
+			value := e.Old[i]
+			all[i].parked = isParked(&value)
+			all[i].vacant = !value.Found || all[i].parked
+			if all[i].parked {
+				value.Value = bytes.Clone(value.Value)
+			}
 			claim, ok := l.peek(e, keys[i], claimSpace)
 			if ok {
 				claim.Value = bytes.Clone(claim.Value)
 				all[i].Claim = claimOf(&claim)
+				damage = cmp.Or(damage, unpark(&all[i].Claim, &value))
 				all[i].Settled, ok = l.settled(e, keys[i], &e.Old[i], &claim, now, true)
 			}
 			if !ok {
@@ -385,7 +399,7 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 			done(nil, err)
 			return
 		}
-		l.run(Read, values, inLog, func(_ engine.Position, err error) { done(all, err) })
+		l.run(Read, values, inLog, func(_ engine.Position, err error) { done(all, cmp.Or(err, damage)) })
 	})
 }
 

@@ -163,7 +163,7 @@ func (s *stoppedStore) read(k engine.Key, entries entryKinds) (*StoppedKey, erro
 			return nil, err
 		}
 	}
-	v, err := s.pending(k, entries, written)
+	v, err := s.pending(k, entries, &logged, written)
 	if err != nil {
 		s.report(fmt.Sprintf("%s may be missing or outdated, because a part of it is damaged: %v", s.nameOf(&k), err))
 	}
@@ -179,13 +179,16 @@ func (s *stoppedStore) read(k engine.Key, entries entryKinds) (*StoppedKey, erro
 }
 
 // pending returns the plain value that the next move to the log would give a key, or nil if the logged value stays.
-// written is the time of the logged value, or 0. The rules are those of Logged.settled and slotlog.Claim.Plan.
-func (s *stoppedStore) pending(k engine.Key, entries entryKinds, written record.HLC) (*record.Value, error) {
+// written is the time of the logged entry, or 0. The rules are those of Logged.settled and slotlog.Claim.Plan.
+func (s *stoppedStore) pending(k engine.Key, entries entryKinds, logged *engine.Entry, written record.HLC) (*record.Value, error) {
 	var claim slotlog.Claim
 	if entries&claimEntry != 0 {
 		e, err := s.reader.Get(besideKey(&k, claimSpace))
 		if err == nil {
 			claim, err = slotlog.DecodeClaim(e.Value)
+		}
+		if err == nil {
+			err = unpark(&claim, logged)
 		}
 		if err != nil {
 			return nil, err

@@ -61,6 +61,9 @@ func TestReadStoppedChoosesTheValue(t *testing.T) {
 	logged := entry(written("logged", 500, 0))
 	moving := new(slotlog.Claim).Plan(&older, now, func(floor record.HLC) record.HLC { return floor + 1 })
 	settled := claim(slotlog.Claim{Rest: moving.Rest})
+	bare := moving
+	bare.Parked = true
+	parked := engine.Entry{Found: true, Meta: metaOf(nothing, 0), Value: append(record.AppendHead(nil, bare.Value), "older"...)}
 	notice := engine.Entry{Found: true, Value: slotlog.AppendBytes(nil, []byte("k"))}
 	flipped := entry(newer)
 	flipped.Value[len(flipped.Value)-1] ^= 1
@@ -82,6 +85,9 @@ func TestReadStoppedChoosesTheValue(t *testing.T) {
 		{"a SET from before the deletion", keyEntries{0: entry(older), claimSpace: claim(slotlog.Claim{Deleted: now - 500})}, "", ""},
 		{"set again after that", keyEntries{0: entry(newer), claimSpace: settled}, "newer", ""},
 		{"only the claim has the value", keyEntries{claimSpace: claim(moving)}, "older", ""},
+		{"the value is parked", keyEntries{loggedSpace: parked, claimSpace: claim(bare)}, "older", ""},
+		{"a SET follows a parked value", keyEntries{0: entry(newer), loggedSpace: parked, claimSpace: claim(bare)}, "newer", ""},
+		{"the parked value is missing", keyEntries{claimSpace: claim(bare)}, "", `key "k" may be`},
 		{"a tentative write", keyEntries{loggedSpace: logged, HistorySpace: notice}, "logged", ""},
 		{"a tentative write meets a value", keyEntries{0: entry(older), loggedSpace: logged, HistorySpace: notice}, "older", ""},
 		{"a tentative write meets an expired value",

@@ -25,6 +25,9 @@ type Claim struct {
 	Value  *record.Value    // that the key gets when the claim is settled; nil: it stays as it is
 	Rest   record.Versioned // the plain record from then on
 
+	// Parked says that the claim is moving, and that the bytes of Value are stored apart from it. Its encoding lacks them.
+	Parked bool
+
 	// Deleted is when the log has deleted the key's value, in Unix ms, or 0. Earlier plain values that arrive later, from
 	// nodes without a majority, do not count. It is not part of the encoding.
 	Deleted int64
@@ -81,14 +84,17 @@ func (c *Claim) outdated(plain *record.Versioned) bool {
 	return plain.Vector.Has(c.Value.Dot) && plain.Vector.At(Mover) < c.Rest.Vector.At(Mover)
 }
 
-// Append appends the encoding of c: a byte that is 1 if it is moving, and its value and the rest, each as a record
-// after its length, which is 0 if there is none.
+// Append appends the encoding of c: a byte with 1 if it is moving and 2 if its value is parked, and its value and the rest,
+// each as a record after its length, which is 0 if there is none.
 func (c *Claim) Append(b []byte) []byte {
 	var value record.Versioned
 	if c.Value != nil {
 		value = record.Versioned{Vector: record.Vector{c.Value.Dot}, Values: []record.Value{*c.Value}}
 	}
-	b = appendFlags(b, c.Moving)
+	if c.Parked {
+		value.Values[0].Value, value.Values[0].CRC = nil, record.Checksum(nil)
+	}
+	b = appendFlags(b, c.Moving, c.Parked)
 	for _, w := range []*record.Versioned{&value, &c.Rest} {
 		var encoded []byte
 		if !w.IsZero() {
@@ -102,7 +108,7 @@ func (c *Claim) Append(b []byte) []byte {
 // DecodeClaim decodes a claim. Its values are parts of b.
 func DecodeClaim(b []byte) (c Claim, err error) {
 	r := NewReader(b)
-	r.flags(&c.Moving)
+	r.flags(&c.Moving, &c.Parked)
 	var value record.Versioned
 	for _, w := range []*record.Versioned{&value, &c.Rest} {
 		if encoded := r.Bytes(); len(encoded) > 0 && (w.Decode(encoded) != nil || w.Verify() != nil) {
@@ -111,6 +117,9 @@ func DecodeClaim(b []byte) (c Claim, err error) {
 	}
 	if len(value.Values) > 0 {
 		c.Value = &value.Values[0]
+	}
+	if c.Parked && (c.Value == nil || !c.Moving) {
+		return Claim{}, ErrFormat
 	}
 	return c, r.End()
 }

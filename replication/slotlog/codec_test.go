@@ -77,6 +77,7 @@ func FuzzDecoders(f *testing.F) {
 	f.Add((&Request{Kind: Finish, Slot: 9, Term: 7, Whole: true, Number: 2, Version: Version{7, 3}, Body: page}).Append(nil))
 	f.Add((&Answer{Status: Behind, State: State{Promised: 3, Lost: true}, Covered: true}).Append(nil))
 	f.Add((&Claim{Moving: true, Value: &w.Values[0], Rest: w}).Append(nil))
+	f.Add((&Claim{Moving: true, Parked: true, Value: &w.Values[0]}).Append(nil))
 	f.Add(History{{1, 2}, {3, 4}}.Append(nil))
 	f.Add(AppendChange(nil, 1, []byte("k"), new([16]byte), page, nil, append(page, 'x')))
 	f.Add(AppendRemoval(nil, 1, []byte("k")))
