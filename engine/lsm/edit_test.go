@@ -159,7 +159,7 @@ func TestLogCutAtEveryByte(t *testing.T) {
 	reached := 0
 	for n := range len(log) + 1 {
 		cut := crashed(fs, true)
-		writeFile(t, cut, "dir/"+name, log[:n])
+		writeFile(t, cut, "dir/"+name, slices.Clone(log[:n])) // with the race detector, Pebble's files change the buffer
 		got := model{}
 		must(t, read(cut, "dir", false, func(r engine.Reader) error {
 			for _, name := range []string{"0a", "1b"} {
