@@ -81,8 +81,8 @@ func (s *Store) entries(r region) int64 {
 
 // shownIn returns the number of keys in a region, including the logged ones.
 func (s *Store) shownIn(r region) int64 {
-	if s.logged != nil && s.logged.Used(r.slot()) {
-		return s.keysIn(r) + s.logged.store.keysIn(r)
+	if s.Logged() != nil && s.Logged().Used(r.slot()) {
+		return s.keysIn(r) + s.Logged().store.keysIn(r)
 	}
 	return s.keysIn(r)
 }

@@ -79,16 +79,16 @@ func (s *Store) OpenLogged(life time.Duration) *Logged {
 		}
 	}
 	x.loadAll()
-	s.logged = l
+	s.logged.Store(l)
 	return l
 }
 
 // IsLogged reports whether a key has a value in this node's log. The engine must keep the use of keys.
 func (s *Store) IsLogged(k engine.Key) bool {
-	if s.logged == nil {
+	if s.Logged() == nil {
 		return false
 	}
-	_, ok := s.logged.store.UseOf(k)
+	_, ok := s.Logged().store.UseOf(k)
 	return ok
 }
 
@@ -96,16 +96,16 @@ func (s *Store) IsLogged(k engine.Key) bool {
 // first one that has a value counts.
 func (s *Store) Holders(database uint8) []*Store {
 	switch {
-	case s.logged == nil:
+	case s.Logged() == nil:
 		return []*Store{s}
 	case database == 0:
-		return []*Store{s.logged.store, s}
+		return []*Store{s.Logged().store, s}
 	}
-	return []*Store{s.logged.store}
+	return []*Store{s.Logged().store}
 }
 
 // Logged returns the logged part of a store, or nil.
-func (s *Store) Logged() *Logged { return s.logged }
+func (s *Store) Logged() *Logged { return s.logged.Load() }
 
 // prefetch announces entries that will probably be written next. It changes the slice.
 func (l *Logged) prefetch(keys []engine.Key) {

@@ -46,8 +46,8 @@ func (r *Records) prefetch() {
 	if !s.volatile {
 		s.eng.Prefetch(r.eng.Keys, r.mode)
 	}
-	if s.logged != nil && !r.inside {
-		s.logged.prefetchPlain(r.eng.Keys)
+	if s.Logged() != nil && !r.inside {
+		s.Logged().prefetchPlain(r.eng.Keys)
 	}
 }
 
@@ -154,7 +154,7 @@ func (r *Records) Decide(e *engine.Txn) {
 		if r.isPaged(i) && !r.readPaged(i) {
 			return
 		}
-		if l := r.store.logged; l != nil && !r.inside {
+		if l := r.store.Logged(); l != nil && !r.inside {
 			var ok bool
 			x.logged, ok = l.holds(e, &e.Keys[i])
 			if !ok {

@@ -44,8 +44,8 @@ const (
 // NewSampler returns a sampler of a store that keeps the use of keys.
 func (s *Store) NewSampler() *Sampler {
 	x := &Sampler{store: s}
-	if s.logged != nil {
-		x.logged = s.logged.store.NewSampler()
+	if s.Logged() != nil {
+		x.logged = s.Logged().store.NewSampler()
 	}
 	return x
 }

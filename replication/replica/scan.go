@@ -67,10 +67,10 @@ func (r region) cursor() Cursor {
 
 // loggedIn returns the number of logged keys in a region.
 func (s *Store) loggedIn(r region) int64 {
-	if s.logged == nil {
+	if s.Logged() == nil {
 		return 0
 	}
-	return s.logged.store.entries(r)
+	return s.Logged().store.entries(r)
 }
 
 // visitAll is visit for the plain and the logged keys of a region. It visits both up to the same cursor. The plain ones
@@ -82,7 +82,7 @@ func (s *Store) visitAll(r region, from uint64, v *visitor, wait bool) error {
 	if s.sealed.Load() {
 		return ErrSealed
 	}
-	stores, count, end := []*Store{s, s.logged.store}, v.count, uint64(0)
+	stores, count, end := []*Store{s, s.Logged().store}, v.count, uint64(0)
 	for _, store := range stores {
 		if v.hard || store.entries(r) <= int64(count-v.seen) {
 			continue

@@ -39,8 +39,8 @@ func (s *Store) Empty() error {
 		}
 	}
 	s.countKeys() // Drop has counted nothing
-	if s.logged != nil {
-		s.logged.recount()
+	if s.Logged() != nil {
+		s.Logged().recount()
 	}
 	return errors.Join(all, s.eng.Sync())
 }

@@ -79,7 +79,7 @@ type Store struct {
 
 	volatile bool
 
-	logged *Logged // nil unless OpenLogged was called
+	logged atomic.Pointer[Logged] // nil until OpenLogged was called, while the sweep may run already
 	gate   RingGate
 	status Status
 
@@ -192,8 +192,8 @@ func (s *Store) Close() error {
 // both calls f with this store, and with that of its logged values if there is one.
 func (s *Store) both(f func(*Store)) {
 	f(s)
-	if s.logged != nil {
-		f(s.logged.store)
+	if s.Logged() != nil {
+		f(s.Logged().store)
 	}
 }
 
@@ -216,8 +216,8 @@ func (s *Store) Prefetch(keys []engine.Key, mode engine.Mode) {
 		s.prefetchCounters(keys)
 	}
 	s.eng.Prefetch(keys, mode)
-	if s.logged != nil {
-		s.logged.prefetchPlain(keys)
+	if s.Logged() != nil {
+		s.Logged().prefetchPlain(keys)
 	}
 }
 
@@ -259,8 +259,8 @@ func (s *Store) UsedBytes() int64 { return s.eng.UsedBytes() }
 func (s *Store) Counters() Counters {
 	c := Counters{Expired: s.expired.Load(), Damaged: s.damaged.n.Load(), Siblings: s.siblings.Load()}
 	c.SweepTime, c.SweepsCut = time.Duration(s.sweepTime.Load()), s.sweepsCut.Load()
-	if s.logged != nil {
-		c.Expired += s.logged.store.expired.Load()
+	if s.Logged() != nil {
+		c.Expired += s.Logged().store.expired.Load()
 	}
 	return c
 }

@@ -70,8 +70,8 @@ func garbageKey(name uint64) engine.Key {
 
 // Freeing reports whether pages of removed collections may still take memory.
 func (s *Store) Freeing() bool {
-	if s.logged != nil {
-		return s.logged.garbage.Load() > 0
+	if s.Logged() != nil {
+		return s.Logged().garbage.Load() > 0
 	}
 	return !s.replicated && (s.garbage.Load() || s.freeing.Load() > 0)
 }

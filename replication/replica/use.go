@@ -27,8 +27,8 @@ func (s *Store) UseOf(k engine.Key) (u eviction.Use, ok bool) {
 	if s.cache == nil {
 		return u, false
 	}
-	if s.logged != nil {
-		u, ok = s.logged.store.UseOf(k)
+	if s.Logged() != nil {
+		u, ok = s.Logged().store.UseOf(k)
 		if ok {
 			return u, true
 		}
