@@ -119,7 +119,7 @@ func TestPrefetchedDamage(t *testing.T) {
 	must(t, e.Close())
 }
 
-// TestNeighboursAreReadTogether: one read serves keys that were written one after the other, except for a damaged one.
+// TestNeighboursAreReadTogether: one read serves keys that were written one after the other, also with missing keys between.
 func TestNeighboursAreReadTogether(t *testing.T) {
 	fs := newMemFS()
 	o := quiet(fs)
@@ -129,7 +129,9 @@ func TestNeighboursAreReadTogether(t *testing.T) {
 	for i := range 50 {
 		name := text(i, 8)
 		keys = append(keys, placeOf(name).Key(name))
-		must(t, set(e, name, "value of "+name))
+		if i%7 != 3 {
+			must(t, set(e, name, "value of "+name))
+		}
 	}
 	read := func() (calls int, err error) {
 		fs.setFail(func(call, _ string) error {
@@ -140,7 +142,7 @@ func TestNeighboursAreReadTogether(t *testing.T) {
 		})
 		_, err = enginetest.Do(e, engine.Read, keys, func(x *engine.Txn) {
 			for i := range keys {
-				if got := string(x.Old[i].Value); got != "value of "+string(keys[i].Name) {
+				if got := string(x.Old[i].Value); i%7 != 3 && got != "value of "+string(keys[i].Name) {
 					t.Errorf("%s is %q", keys[i].Name, got)
 				}
 			}
@@ -157,4 +159,21 @@ func TestNeighboursAreReadTogether(t *testing.T) {
 		t.Errorf("with a damaged value the error is %v", err)
 	}
 	must(t, e.Close())
+}
+
+// TestAdmission: one read makes a large value resident, but few of the small ones.
+func TestAdmission(t *testing.T) {
+	for size, bounds := range map[int][2]int64{64: {5, 250}, 1000: {1000, 1000}} {
+		o := quiet(newMemFS())
+		o.SegmentBytes = 4 << 20
+		e := open(t, o)
+		for i := range 1000 {
+			must(t, set(e, text(i, 8), text(i, size)))
+			want(t, e, text(i, 8), text(i, size))
+		}
+		if n := e.hot.count.Load(); n < bounds[0] || n > bounds[1] {
+			t.Errorf("%d of 1000 values of %d bytes are resident", n, size)
+		}
+		must(t, e.Close())
+	}
 }

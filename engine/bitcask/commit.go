@@ -131,7 +131,7 @@ func (o *op) plan(u *update, old *engine.Entry, grown *int64) {
 	_, r := splitLocation(old.Value)
 	size, blind := len(ch.Head)+len(ch.Body), o.t.Mode == engine.MetaOnly
 	changes := !blind && (ch.Varies || r.is() || old.Found && size >= leastEdited)
-	if !changes && !r.is() && (blind || !old.Found || !hot.welcomes()) {
+	if !changes && !r.is() && (blind || !old.Found || !hot.welcomes(size)) {
 		return
 	}
 	more := int64(size + dirtyHead - len(r))

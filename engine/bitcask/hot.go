@@ -28,8 +28,8 @@ type hotValues struct {
 const (
 	// indexOverhead is about the size of an entry of the index without its name, in bytes.
 	indexOverhead = 30
-	// In a cache that is nearly full, one of rareAdmission reads makes its value resident. So values that are read once
-	// cost little, and replace few others.
+	// One of rareAdmission reads makes its value resident if that is small, or if the cache is nearly full. So values that
+	// are read once cost little, and replace few others.
 	rareAdmission = 16
 	// leastStale is the number of keys without a value that the queue may always have.
 	leastStale = 1 << 14
@@ -67,9 +67,9 @@ func (h *hotValues) fits(k *engine.Key, size int, more int64) bool {
 	return total <= h.limit
 }
 
-// welcomes reports whether a value that was merely used should become resident.
-func (h *hotValues) welcomes() bool {
-	return h.limit > 0 && (h.bytes() < h.limit-h.limit/4 || rand.N(rareAdmission) == 0)
+// welcomes reports whether a value of a size that was merely used should become resident.
+func (h *hotValues) welcomes(size int) bool {
+	return h.limit > 0 && (size >= leastEdited && h.bytes() < h.limit-h.limit/4 || rand.N(rareAdmission) == 0)
 }
 
 // enter returns the ticket of a value that is resident from now on, or was already. Its slot must be locked.
@@ -118,7 +118,7 @@ const maxAdmitted = 1 << 10
 
 // note notes a value for run. Its name is in the entry that was read, before the value.
 func (a *admission) note(h *hotValues, k *engine.Key, v *fetched) {
-	if !v.fromFile || len(a.all) == maxAdmitted || !h.welcomes() {
+	if !v.fromFile || len(a.all) == maxAdmitted || !h.welcomes(len(v.value)) {
 		return
 	}
 	x := loaded{key: *k, loc: v.loc, value: v.value}

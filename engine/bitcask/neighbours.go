@@ -11,28 +11,33 @@ const (
 // readNeighbours reads the missing values of consecutive keys that are neighbours in a file, if the page cache has them.
 func (o *op) readNeighbours() {
 	for from := 0; from+1 < len(o.values); {
-		to, end := o.neighbours(from)
-		if to-from > 1 {
+		to, end, n := o.neighbours(from)
+		if n > 1 {
 			o.readSpan(from, to, end)
 		}
 		from = to
 	}
 }
 
-// neighbours returns the end of the keys whose values follow that of a key, and the offset where the last value ends.
-func (o *op) neighbours(from int) (to int, end int64) {
+// neighbours returns the end of the keys whose values follow that of a key, the offset where the last value ends, and
+// the number of these values. Keys whose values are not missing may lie between.
+func (o *op) neighbours(from int) (to int, end int64, n int) {
 	first := &o.values[from]
 	end = first.loc.off
 	for to = from; to < len(o.values) && first.segment != nil; to++ {
 		v := &o.values[to]
+		if v.segment == nil {
+			continue
+		}
 		next := v.loc.off + putSize(nameSize(&o.t.Keys[to]), v.loc.value)
 		near := v.segment == first.segment && v.loc.off >= end && v.loc.off-end <= maxGap
 		if !near || next-first.loc.off > maxSpan || next > first.segment.size.Load() {
 			break
 		}
 		end = next
+		n++
 	}
-	return max(to, from+1), end
+	return max(to, from+1), end, n
 }
 
 // readSpan reads the values of some keys at once. It leaves a value that it cannot read to fetch, which reports damage.
@@ -47,6 +52,9 @@ func (o *op) readSpan(from, to int, end int64) {
 	}
 	for i := from; i < to; i++ {
 		v, k := &o.values[i], &o.t.Keys[i]
+		if v.segment == nil {
+			continue
+		}
 		v.buf = append(v.buf[:0], span[v.loc.off-start:][:putSize(nameSize(k), v.loc.value)]...)
 		value, err := s.check(v.buf, v.loc.off, k)
 		if err == nil {
