@@ -96,6 +96,15 @@ func (b *harness) open(replicated bool) {
 	b.SetActiveExpire(false)
 }
 
+// useEngine replaces the store's engine. The sweep reads that field, so it is stopped meanwhile.
+func (b *harness) useEngine(e engine.Engine) {
+	s := b.Store
+	close(s.stop)
+	s.wg.Wait()
+	s.eng, s.stop = e, make(chan struct{})
+	s.wg.Go(s.sweepLoop)
+}
+
 func (b *harness) end() {
 	b.Store.Close()
 	b.eng.Engine.Close()

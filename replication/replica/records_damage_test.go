@@ -48,7 +48,7 @@ func (r *rot) rotten(t *engine.Txn) bool {
 func newRot(t *testing.T) (*harness, *rot) {
 	b := newRig(t, true)
 	e := &rot{picky: b.eng, bad: map[string]bool{}}
-	b.Store.eng = e
+	b.useEngine(e)
 	return b, e
 }
 

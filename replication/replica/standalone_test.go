@@ -30,7 +30,7 @@ func TestStandaloneOverReplicated(t *testing.T) {
 				t.Errorf("%d keys", n)
 			}
 			e := &rot{picky: b.eng, bad: map[string]bool{}}
-			b.Store.eng = e
+			b.useEngine(e)
 			if damagedByEngine {
 				e.bad["siblings"] = true
 			}

@@ -11,7 +11,7 @@ import (
 // TestLook reads keys that are not part of the transaction, with an engine that refuses each of them at first.
 func TestLook(t *testing.T) {
 	b := newRig(t, false)
-	b.Store.eng = enginetest.Reluctant(b.eng)
+	b.useEngine(enginetest.Reluctant(b.eng))
 	const keys = 3 * scanKeys
 	key := func(i int) engine.Key { return KeyOf(fmt.Append(nil, "key", i)) }
 	do := func(step func(x *Txn)) {

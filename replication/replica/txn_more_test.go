@@ -13,7 +13,7 @@ import (
 func TestMore(t *testing.T) {
 	for _, mode := range []engine.Mode{Write, MetaOnly} {
 		b := newRig(t, false)
-		b.Store.eng = enginetest.Reluctant(b.eng)
+		b.useEngine(enginetest.Reluctant(b.eng))
 		const keys = 3 * scanKeys
 		key := func(i int) engine.Key { return KeyOf(fmt.Append(nil, "key", i)) }
 		elsewhere := key(0)
