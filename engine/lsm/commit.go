@@ -9,8 +9,8 @@ import (
 	"github.com/rldb/rldb/engine"
 )
 
-// committer stores the groups of the cache in Pebble, one after another. It has no goroutine: the flusher calls
-// it, and so does whoever needs Pebble to be up to date.
+// committer stores the groups of the cache in Pebble, one after another. It has no goroutine. The flusher calls
+// it. Other goroutines call it when they need all changes to be in Pebble.
 type committer struct {
 	engine *Engine
 	stored atomic.Uint64 // the position up to which Pebble has everything, in its memtable and its log
