@@ -74,7 +74,7 @@ func TestSlowReader(t *testing.T) {
 		slow, other := dial(), dial()
 		const n = 1500 // twice what may wait, including the buffers of the other side
 		go io.WriteString(slow, strings.Repeat("big 100000\r\n", n))
-		until(t, "commands have arrived", func() bool { return srv.Counters().In > 0 })
+		until(t, "the buffers are full", func() bool { return outputOf(srv) >= pauseAt*3/4 })
 		for range 100 {
 			send(t, other, "echo 1\r\n")
 			expect(t, other, "$1\r\n1\r\n")

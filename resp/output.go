@@ -383,8 +383,16 @@ func (q *outQueue) lend(b []byte) {
 	}
 }
 
-// take appends the bytes of b after an offset without a copy. The caller must not use b any more.
+// looseBytes is the capacity up to which a queue takes buffers with much unused room. A buffer of the pool may be
+// half empty, so without this bound a client that does not read could hold twice the memory of its replies.
+const looseBytes = 4 << 20
+
+// take appends the bytes of b after an offset, usually without a copy. The caller must not use b any more.
 func (q *outQueue) take(b []byte, from int) {
+	if q.held > looseBytes && cap(b) <= looseBytes {
+		q.add(b[from:])
+		return
+	}
 	if q.size == 0 {
 		*q = outQueue{chunks: append(q.chunks[:0], b), pos: from, size: len(b) - from, held: cap(b)}
 		return
