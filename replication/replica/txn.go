@@ -76,6 +76,7 @@ type val struct {
 	data     []byte // a string that is not in pages, or the body of a collection
 	found    bool
 	changed  bool
+	saved    bool // the engine gets a change of the entry
 	toggles  bool // the saved change creates or removes the key; never set in a replicated store
 	expireAt int64
 	version  uint64

@@ -81,7 +81,7 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if t.journal != nil && t.journal.Unlogged != nil { // the step has added such keys
 		return
 	}
-	t.heads, t.counted = t.heads[:0], true
+	t.heads = t.heads[:0]
 	paged := len(t.pages.all) > 0
 	for i := range t.vals {
 		t.save(i, &e.Old[i], &e.New[i])
@@ -92,9 +92,25 @@ func (t *Txn) Decide(e *engine.Txn) {
 		t.rerun = true
 		return
 	}
+	if !t.unlocked { // otherwise the committer knows whether this run counts
+		t.count()
+	}
+}
+
+// count adds the saved changes to the store's counters. The keys must be locked, and the engine must be about to store them.
+func (t *Txn) count() {
+	t.counted = true
 	for i := range t.vals {
-		if t.vals[i].toggles { // only now, or the next run would find that a watched key has changed
-			t.store.versionOfMissing(&e.Keys[i]).Add(1)
+		v, k := &t.vals[i], &t.eng.Keys[i]
+		if !v.saved {
+			continue
+		}
+		t.store.count(k, &v.tally, t.now)
+		if v.toggles {
+			t.store.versionOfMissing(k).Add(1)
+		}
+		if v.found || !v.expired {
+			t.changes++
 		}
 	}
 }
@@ -217,10 +233,7 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 		visible := old.Found && v.before.shown >= 0 && !lapsed
 		v.toggles = v.found != visible
 	}
-	s.count(k, &v.tally, t.now)
-	if v.found || !lapsed {
-		t.changes++
-	}
+	v.saved = true
 }
 
 // put sets the change that stores a value.

@@ -208,21 +208,22 @@ type committer struct {
 
 // Decide implements engine.Step.
 func (c *committer) Decide(x *engine.Txn) {
-	c.conflict = c.t.outdated()
+	c.conflict = c.t.outdated() || !slices.EqualFunc(x.Old, c.t.eng.Old, sameEntry)
 	if c.conflict {
 		return
-	}
-	for i := range x.Old {
-		now, was := &x.Old[i], &c.t.eng.Old[i]
-		if now.Found != was.Found || now.Meta != was.Meta || !bytes.Equal(now.Value, was.Value) {
-			c.conflict = true
-			return
-		}
 	}
 	if c.upgrade {
 		x.Upgrade()
 	}
 	copy(x.New, c.t.eng.New)
+	if !c.t.rerun {
+		c.t.count()
+	}
+}
+
+// sameEntry reports whether an entry is unchanged.
+func sameEntry(a, b engine.Entry) bool {
+	return a.Found == b.Found && a.Meta == b.Meta && bytes.Equal(a.Value, b.Value)
 }
 
 // Done implements engine.Step.

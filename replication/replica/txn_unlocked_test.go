@@ -77,6 +77,22 @@ func TestLongConflict(t *testing.T) {
 	}
 }
 
+// TestLongStepCountsAtItsCommit counts the keys between the run of a long transaction and its commit.
+func TestLongStepCountsAtItsCommit(t *testing.T) {
+	c, e := &clock{}, &beforeStart{Engine: &refusing{Engine: memory.New(), slow: true}}
+	s := replica.Open(replica.Options{Engine: e, Manual: true, Clock: record.NewClock(c.now), Actor: 7,
+		Log: slog.New(slog.DiscardHandler)})
+	defer s.Close()
+	before := int64(-1)
+	do(s, c, long(func(x *replica.Txn) {
+		add(x, 0)
+		e.call = func() { before = s.Keys() }
+	}), "new")
+	if before != 0 || s.Keys() != 1 {
+		t.Errorf("there are %d keys before the commit, and %d after it", before, s.Keys())
+	}
+}
+
 // TestLongGivesUp never lets a long transaction end undisturbed. It must fail and change nothing.
 func TestLongGivesUp(t *testing.T) {
 	s, c := open(t)
