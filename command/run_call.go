@@ -76,7 +76,7 @@ func (c *call) recover() {
 	if e == nil {
 		return
 	}
-	if damaged := c.Interrupted(e); damaged {
+	if damaged := c.Interrupted(e); damaged && !c.Txn.Overtaken() {
 		c.srv.log.Error("the collection under a key is damaged", "command", c.row.full, "err", e)
 	}
 }

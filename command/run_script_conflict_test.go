@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -75,6 +76,41 @@ func TestLongScriptsRunOnce(t *testing.T) {
 		if reply := c.do(words...); reply != ":7" || runs.Load() != 1 {
 			t.Errorf("%s has run %d times, and replies %s", words[0], runs.Load(), reply)
 		}
+	}
+}
+
+// intruder is a handler of a log that calls a function at a script's first line, and counts the node's errors.
+type intruder struct {
+	lineCounter
+	first func()
+}
+
+func (h intruder) Handle(_ context.Context, r slog.Record) error {
+	if r.Level == slog.LevelError {
+		h.lines.Add(1)
+	} else {
+		h.first()
+	}
+	return nil
+}
+
+// TestConflictIsNoDamage removes pages of a list after a script without locks has read the list's root.
+func TestConflictIsNoDamage(t *testing.T) {
+	if byCoordinator() {
+		t.Skip("in a cluster a slow script keeps its slot to itself")
+	}
+	var failures atomic.Int64
+	var other atomic.Pointer[genericConn]
+	trim := sync.OnceFunc(func() { other.Load().do("LTRIM", "l", "0", "9") })
+	n := newGenericNodeOn(t, testEngine(), 2, func(s *Server) {
+		s.log = slog.New(intruder{lineCounter{slog.DiscardHandler, &failures}, trim})
+	})
+	c := dialGeneric(t, n.addr)
+	other.Store(dialGeneric(t, n.addr))
+	c.do(append([]string{"RPUSH", "l"}, slices.Repeat([]string{strings.Repeat("x", 100)}, 500)...)...)
+	reply := c.do("EVAL", "redis.call('DBSIZE') redis.log(redis.LOG_WARNING, 'runs') return #redis.call('LRANGE', KEYS[1], 0, -1)", "1", "l")
+	if reply != ":10" || failures.Load() != 0 {
+		t.Errorf("the script replies %s, and the log has %d errors", reply, failures.Load())
 	}
 }
 

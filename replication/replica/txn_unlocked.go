@@ -39,6 +39,23 @@ func (t *Txn) LeaveContended() { t.left, t.contention.expected = true, true }
 // Conflicted reports whether the step runs once more, because its keys have changed during a run without locks.
 func (t *Txn) Conflicted() bool { return t.contention.met }
 
+// Overtaken reports whether the step runs without locks, and others have changed its keys since it has read them. It may
+// then have met pages that do not fit together, and this run does not count.
+func (t *Txn) Overtaken() bool {
+	if !t.unlocked {
+		return false
+	}
+	now, err := t.store.read(t.eng.Keys)
+	return err == nil && t.differs(now)
+}
+
+// differs reports whether the entries of the keys are not those that the step has seen.
+func (t *Txn) differs(now []engine.Entry) bool {
+	return t.outdated() || !slices.EqualFunc(now, t.eng.Old, func(a, b engine.Entry) bool {
+		return a.Found == b.Found && a.Meta == b.Meta && bytes.Equal(a.Value, b.Value)
+	})
+}
+
 // contention is what a transaction without locks knows about the writes of others.
 type contention struct{ expected, met bool }
 
@@ -208,7 +225,7 @@ type committer struct {
 
 // Decide implements engine.Step.
 func (c *committer) Decide(x *engine.Txn) {
-	c.conflict = c.t.outdated() || !slices.EqualFunc(x.Old, c.t.eng.Old, sameEntry)
+	c.conflict = c.t.differs(x.Old)
 	if c.conflict {
 		return
 	}
@@ -219,11 +236,6 @@ func (c *committer) Decide(x *engine.Txn) {
 	if !c.t.rerun {
 		c.t.count()
 	}
-}
-
-// sameEntry reports whether an entry is unchanged.
-func sameEntry(a, b engine.Entry) bool {
-	return a.Found == b.Found && a.Meta == b.Meta && bytes.Equal(a.Value, b.Value)
 }
 
 // Done implements engine.Step.
