@@ -11,7 +11,7 @@ import (
 type habit struct {
 	long atomic.Int32 // runs in a row that took more than quickTime, up to habitRuns
 	// contention rises when others change the script's keys during a run, and falls by one at each call. Above habitRuns,
-	// their writes wait for the first run.
+	// the writes of these keys wait for the first run.
 	contention atomic.Int32
 }
 

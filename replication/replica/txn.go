@@ -56,8 +56,9 @@ type Txn struct {
 
 	contention contention
 
-	admission admission
-	excluded  bool // an exclusion has kept Try from running the step
+	admitted *sync.WaitGroup // counts it while it runs, if the exclusion has admitted it
+	exempt   bool            // no exclusion applies to it
+	excluded bool            // an exclusion has kept Try from running the step
 
 	untouched bool // see TouchOnly
 
@@ -122,7 +123,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.frees = false
 	t.swapped = false
 	t.untouched = false
-	t.admission, t.excluded = notAdmitted, false
+	t.exempt, t.excluded = false, false
 	t.journal, t.contention = nil, contention{}
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.trying = false
@@ -354,19 +355,15 @@ func (s *Store) Start(t *Txn, step Step) {
 		s.startUnlocked(t)
 		return
 	}
-	if t.eng.Mode != engine.Read && t.admission == notAdmitted {
-		t.admission = admitted
-		if !s.exclusion.admit((*heldTxn)(t)) {
-			return
-		}
+	if t.eng.Mode == engine.Read || t.exempt || s.exclusion.admit(heldWrite{t: t}) {
+		s.eng.Start(&t.eng)
 	}
-	s.eng.Start(&t.eng)
 }
 
 // Do runs the transaction to its end, and waits for a disk if necessary. Goroutines that serve
 // clients must not call it. It is not held back for a step without locks, because that step may be its caller.
 func (s *Store) Do(t *Txn) {
-	t.admission = exempt
+	t.exempt = true
 	s.complete(t)
 }
 

@@ -297,10 +297,7 @@ func (t *Txn) Done(e *engine.Txn) {
 		t.store.eng.Start(&t.eng)
 		return
 	}
-	if t.admission == admitted {
-		t.admission = notAdmitted
-		t.store.exclusion.finished()
-	}
+	t.finished()
 	if leaves {
 		t.store.startUnlocked(t)
 		return

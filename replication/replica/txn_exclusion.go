@@ -6,99 +6,131 @@ import (
 	"sync/atomic"
 )
 
-// exclusion lets one transaction without locks hold back the writes of all others, so that its next run meets no
+// exclusion lets one transaction without locks hold back the writes of others, so that its next run meets no
 // conflict. Reads go on meanwhile. The writes that are held back begin in the order of their arrival.
 //
 // The queue has no bound of its own: it holds the started commands of clients, which are bounded for each client.
 type exclusion struct {
-	// on says that writes are held back. Txn.Decide reads it while its keys are locked. So a write that has missed it is
-	// stored before the excluding transaction can read these keys.
-	on atomic.Bool
+	// scope is nil unless writes are held back: from begin until end has started all of them. It is stored with mu held.
+	// Txn.Decide reads it while its keys are locked. So a write that has missed it is stored before the excluding
+	// transaction can read these keys.
+	scope atomic.Pointer[scope]
 
-	mu      sync.Mutex    // guards the fields below
-	taken   bool          // from begin until end has started all writes that were held back
-	running int           // started writes that have not ended
-	idle    chan struct{} // is closed when running reaches 0; nil if nobody waits for that
+	mu      sync.Mutex      // guards the fields below
+	running *sync.WaitGroup // the writes that were admitted since the last call of awaitAdmitted; nil if there are none
 	held    []heldWrite
-	next    []signal // of the transactions that wait in begin
+	next    []chan struct{} // of the transactions that wait in begin
+}
+
+// scope says which writes an exclusion holds back. It is a set of hashes, in which one bit stands for many. So it may hold
+// back a few writes needlessly.
+type scope struct {
+	all  bool
+	bits [128]atomic.Uint64 // the keys of the excluding transaction, and the clients that have a write held back
+}
+
+func (s *scope) add(hash uint64) { s.bits[hash>>6%uint64(len(s.bits))].Or(1 << (hash & 63)) }
+
+func (s *scope) has(hash uint64) bool {
+	return s.bits[hash>>6%uint64(len(s.bits))].Load()&(1<<(hash&63)) != 0
+}
+
+// addClient adds the client of a transaction, because its later writes must not overtake that.
+func (s *scope) addClient(t *Txn) { s.add(uint64(t.Origin)) }
+
+// covers reports whether a write must wait. s may be nil.
+func (s *scope) covers(t *Txn) bool {
+	if s == nil {
+		return false
+	}
+	for i := range t.eng.Keys {
+		if s.has(t.eng.Keys[i].Hash) {
+			return true
+		}
+	}
+	return s.all || s.has(uint64(t.Origin))
 }
 
 // heldWrite is a write that an exclusion has held back.
-type heldWrite interface{ resume() }
+type heldWrite struct {
+	t       *Txn
+	resumed chan struct{} // nil unless a goroutine waits; otherwise the engine gets t
+}
 
-// signal is a heldWrite of a goroutine that waits.
-type signal chan struct{}
+func (w heldWrite) resume() {
+	if w.resumed != nil {
+		close(w.resumed)
+		return
+	}
+	w.t.store.eng.Start(&w.t.eng)
+}
 
-func (c signal) resume() { close(c) }
-
-// admission says whether an exclusion applies to a transaction.
-type admission uint8
-
-const (
-	notAdmitted admission = iota // an exclusion holds it back
-	admitted                     // it counts in exclusion.running
-	exempt                       // no exclusion applies to it
-)
-
-// admit reports whether a write may begin now. Otherwise it calls w.resume later. In both cases the write must call
+// admit reports whether a write may begin now. Otherwise it resumes the write later. In both cases the write must call
 // finished at its end.
 func (x *exclusion) admit(w heldWrite) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.taken {
+	if s := x.scope.Load(); s.covers(w.t) {
+		s.addClient(w.t)
 		x.held = append(x.held, w)
 		return false
 	}
-	x.running++
+	x.count(w.t)
 	return true
 }
 
+// count makes awaitAdmitted wait for a write. The caller must hold mu.
+func (x *exclusion) count(t *Txn) {
+	if x.running == nil {
+		x.running = new(sync.WaitGroup)
+	}
+	x.running.Add(1)
+	t.admitted = x.running
+}
+
 // await waits until a write may begin. The write must call finished at its end.
-func (x *exclusion) await() {
-	resumed := make(signal)
-	if !x.admit(resumed) {
-		<-resumed
+func (x *exclusion) await(t *Txn) {
+	w := heldWrite{t, make(chan struct{})}
+	if !x.admit(w) {
+		<-w.resumed
 	}
 }
 
-// finished ends a write that was admitted.
-func (x *exclusion) finished() {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.running--
-	if x.running == 0 && x.idle != nil {
-		close(x.idle)
-		x.idle = nil
+// finished ends a write, if it was admitted.
+func (t *Txn) finished() {
+	if running := t.admitted; running != nil {
+		t.admitted = nil
+		running.Done()
 	}
 }
 
-// begin holds writes back until end. It waits for earlier exclusions, and for the writes that have begun.
-func (x *exclusion) begin() {
+// begin holds back the writes in a scope until end. It waits for earlier exclusions, and for the writes that have begun.
+func (x *exclusion) begin(s *scope) {
 	x.mu.Lock()
-	if x.taken {
-		turn := make(signal)
+	if x.scope.Load() != nil {
+		turn := make(chan struct{})
 		x.next = append(x.next, turn)
 		x.mu.Unlock()
 		<-turn
 		x.mu.Lock()
 	}
-	x.taken = true
-	x.on.Store(true)
+	for _, w := range x.held {
+		s.addClient(w.t)
+	}
+	x.scope.Store(s)
 	x.mu.Unlock()
-	x.awaitIdle()
+	x.awaitAdmitted()
 }
 
-// awaitIdle waits until no admitted write is running. Only the transaction that excludes others may call it.
-func (x *exclusion) awaitIdle() {
+// awaitAdmitted waits for the writes that were admitted so far. Only the transaction that excludes others may call it.
+func (x *exclusion) awaitAdmitted() {
 	x.mu.Lock()
-	idle := make(chan struct{})
-	if x.running > 0 {
-		x.idle = idle
-	} else {
-		close(idle)
-	}
+	running := x.running
+	x.running = nil
 	x.mu.Unlock()
-	<-idle
+	if running != nil {
+		running.Wait()
+	}
 }
 
 // resumeAtOnce is the number of held writes that are started together. It is well below the engines' queues.
@@ -116,7 +148,7 @@ func (x *exclusion) end() {
 		}
 		backlog -= len(held)
 		if backlog > 0 { // writes that have arrived since are no more than the engine gets anyway
-			x.awaitIdle()
+			x.awaitAdmitted()
 		}
 	}
 }
@@ -129,23 +161,25 @@ func (x *exclusion) takeHeld() []heldWrite {
 	if n > 0 {
 		held := x.held[:n]
 		x.held = x.held[n:]
-		x.running += n
+		for _, w := range held {
+			x.count(w.t)
+		}
 		return held
 	}
 	x.held = nil
 	if len(x.next) == 0 {
-		x.taken = false
-		x.on.Store(false)
+		x.scope.Store(nil)
 		return nil
 	}
-	x.next[0].resume()
+	close(x.next[0])
 	x.next = x.next[1:]
 	return nil
 }
 
 // mustWait reports whether an exclusion keeps the transaction from changing entries now.
 func (t *Txn) mustWait() bool {
-	return t.store.exclusion.on.Load() && t.admission == notAdmitted && !t.unlocked
+	s := t.store.exclusion.scope.Load()
+	return s != nil && t.admitted == nil && !t.exempt && !t.unlocked && s.covers(t)
 }
 
 // changesValues reports whether the step has changed a key.
@@ -162,8 +196,3 @@ func (t *Txn) changesEntries() bool {
 	}
 	return t.changesValues()
 }
-
-// heldTxn is a transaction that Store.Start has got during an exclusion.
-type heldTxn Txn
-
-func (t *heldTxn) resume() { t.store.eng.Start(&t.eng) }

@@ -23,8 +23,14 @@ func (c clientStep) Done(*replica.Txn) { c.done() }
 
 // send runs a write as a client's command does: at once, or started. ended counts it until its end.
 func send(s *replica.Store, c *clock, ended *sync.WaitGroup, f step, keys ...string) {
+	sendAs(0, s, c, ended, f, keys...)
+}
+
+// sendAs is send for the client with an ID.
+func sendAs(client int64, s *replica.Store, c *clock, ended *sync.WaitGroup, f step, keys ...string) {
 	x := new(replica.Txn)
 	x.Reset(s, replica.Write, c.now(), f)
+	x.Origin = client
 	for _, k := range keys {
 		x.Key(replica.KeyOf([]byte(k)))
 	}
@@ -86,6 +92,67 @@ func TestLongStepRunsTwice(t *testing.T) {
 	}
 }
 
+// contended makes a step run without locks, and expect that others change its keys.
+func contended(f step) step {
+	return func(x *replica.Txn) {
+		if !x.Unlocked() {
+			x.LeaveContended()
+			return
+		}
+		f(x)
+	}
+}
+
+// TestContendedStepHoldsBackOnlyItsKeys lets clients write during the first run of a step that expects conflicts.
+func TestContendedStepHoldsBackOnlyItsKeys(t *testing.T) {
+	increment := step(func(x *replica.Txn) { add(x, 0) })
+	writes := []struct {
+		client int64
+		key    string
+		f      step
+		want   string // the value during the run
+	}{
+		{1, "other", increment, "1"},
+		{1, "another", long(increment), "1"},
+		{2, "declared", increment, ""},
+		{2, "after a held one", increment, ""},
+		{3, "added", increment, ""},
+		{4, "declared", long(increment), ""},
+	}
+	for _, slow := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &clock{}
+			s := replica.Open(replica.Options{Engine: &refusing{Engine: memory.New(), slow: slow}, Manual: true,
+				Clock: record.NewClock(c.now), Actor: 7, Log: slog.New(slog.DiscardHandler)})
+			defer s.Close()
+			var ended sync.WaitGroup
+			runs, proceed := 0, make(chan struct{})
+			send(s, c, &ended, contended(func(x *replica.Txn) {
+				runs++
+				i, _ := x.More(replica.KeyOf([]byte("added")))
+				add(x, 0)
+				add(x, i)
+				<-proceed
+			}), "declared")
+			for _, w := range writes {
+				synctest.Wait()
+				sendAs(w.client, s, c, &ended, w.f, w.key)
+				synctest.Wait()
+				if v, _ := get(s, c, w.key); v != w.want {
+					t.Errorf("during the run %q is %q, want %q", w.key, v, w.want)
+				}
+			}
+			close(proceed)
+			ended.Wait()
+			for key, want := range map[string]string{"declared": "3", "added": "2", "after a held one": "1"} {
+				if v, _ := get(s, c, key); v != want || runs != 1 {
+					t.Errorf("after %d runs %q is %q, want %q", runs, key, v, want)
+				}
+			}
+		})
+	}
+}
+
 // TestLongStepsAmongWriters lets long and short transactions increment one key at the same time.
 func TestLongStepsAmongWriters(t *testing.T) {
 	const clients, each = 8, 300
@@ -99,11 +166,14 @@ func TestLongStepsAmongWriters(t *testing.T) {
 					runs++
 					add(x, 0)
 				})
-				if client%2 == 0 {
+				switch client % 4 {
+				case 0:
 					f = long(f)
+				case 1:
+					f = contended(f)
 				}
 				var ended sync.WaitGroup
-				send(s, c, &ended, f, "k")
+				sendAs(int64(client), s, c, &ended, f, "k")
 				ended.Wait()
 				if runs > 2 {
 					t.Errorf("a transaction has run %d times", runs)

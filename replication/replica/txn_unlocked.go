@@ -33,7 +33,7 @@ func (t *Txn) Deciding() bool { return t.deciding }
 // Leave makes the transaction run again without locks. Decide must return at once.
 func (t *Txn) Leave() { t.left = true }
 
-// LeaveContended is Leave for a step that expects others to change its keys. Their writes wait for its first run already.
+// LeaveContended is Leave for a step that expects others to change its keys. These writes wait for its first run already.
 func (t *Txn) LeaveContended() { t.left, t.contention.expected = true, true }
 
 // Conflicted reports whether the step runs once more, because its keys have changed during a run without locks.
@@ -120,14 +120,12 @@ func (s *Store) startUnlocked(t *Txn) {
 
 func (s *Store) runUnlocked(t *Txn) {
 	t.eng.Prepare()
-	// The steps of Store.Do are no commands of clients, and in a cluster the step has its slot to itself.
-	mayExclude := t.admission != exempt && t.order != inLog
 	for run := range maxConflicts {
 		t.contention.met = run > 0
 		if run > 0 {
 			t.eng.Restart()
 		}
-		if s.decideUnlocked(t, (run > 0 || t.contention.expected) && mayExclude) {
+		if s.decideUnlocked(t, t.nextScope()) {
 			return
 		}
 		if t.swapped {
@@ -137,18 +135,36 @@ func (s *Store) runUnlocked(t *Txn) {
 	t.eng.Err = ErrConflict
 }
 
+// nextScope returns the writes of others that wait for the next run, or nil. A write that has begun may still add a key of
+// the step, and the step may add a key of such a write. So only a scope with all writes rules a conflict out.
+func (t *Txn) nextScope() *scope {
+	switch {
+	case t.exempt, t.order == inLog: // Store.Do runs no commands of clients; in a cluster the step has its slot to itself
+		return nil
+	case t.contention.met:
+		return &scope{all: true}
+	case !t.contention.expected:
+		return nil
+	}
+	s := new(scope)
+	for i := range t.eng.Keys {
+		s.add(t.eng.Keys[i].Hash)
+	}
+	return s
+}
+
 // decideUnlocked runs the step once, and stores its changes. It returns false if a key has changed
-// meanwhile. If excludes is true, the writes of others wait for this run.
-func (s *Store) decideUnlocked(t *Txn, excludes bool) bool {
-	if excludes {
-		s.exclusion.begin()
+// meanwhile. The writes in excluded, which may be nil, wait for this run.
+func (s *Store) decideUnlocked(t *Txn, excluded *scope) bool {
+	if excluded != nil {
+		s.exclusion.begin(excluded)
 		defer s.exclusion.end()
 	}
 	if t.outdated() {
 		t.reorder()
 	}
 	t.abandoned = false
-	from := source{store: s}
+	from := source{store: s, excluded: excluded}
 	t.arena = t.arena[:0]
 	t.scratch = 0
 	t.expired = false
@@ -170,9 +186,9 @@ func (s *Store) decideUnlocked(t *Txn, excludes bool) bool {
 	c := committer{t: t, upgrade: from.upgrade, done: make(chan struct{})}
 	x := engine.Txn{Keys: slices.Clone(t.eng.Keys), Mode: t.eng.Mode, Step: &c}
 	if err == nil && len(x.Keys) > 0 {
-		if !excludes && x.Mode != engine.Read {
-			s.exclusion.await()
-			defer s.exclusion.finished()
+		if excluded == nil && x.Mode != engine.Read {
+			s.exclusion.await(t)
+			defer t.finished()
 		}
 		s.do(&x, c.done)
 		err = x.Err
@@ -194,13 +210,17 @@ func (s *Store) do(x *engine.Txn, done chan struct{}) {
 
 // source gives a transaction without locks copies of more entries.
 type source struct {
-	store   *Store
-	err     error
-	upgrade bool
+	store    *Store
+	excluded *scope // nil unless the transaction holds writes back
+	err      error
+	upgrade  bool
 }
 
 // Entry implements engine.Source.
 func (f *source) Entry(_ *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+	if f.excluded != nil && isKeys(k.Space) {
+		f.excluded.add(k.Hash)
+	}
 	old, err := f.store.read([]engine.Key{k})
 	if err != nil {
 		f.err = err
