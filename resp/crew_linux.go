@@ -25,8 +25,8 @@ type crew struct {
 // newCrew starts n loops. With adapt, one runner serves them at first.
 func newCrew(srv *Server, n int, adapt bool) (*crew, error) {
 	c := &crew{stop: make(chan struct{}), traffic: srv.traffic, began: sinceStart()}
-	for range n {
-		l, err := newLoop(srv)
+	for i := range n {
+		l, err := newLoop(srv, i)
 		if err == nil {
 			c.loops = append(c.loops, l)
 			var r *runner

@@ -9,13 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// loop serves many sessions. It waits for sockets with epoll, and for tasks from other goroutines
+// loop serves many sessions. Its runner waits for the sockets with epoll, and for tasks from other goroutines
 // with an eventfd.
 //
 // Only the goroutine of its runner may use its fields, except for owner, clients, waker and what mu guards.
 // A session has its turn when that goroutine handles one of its events.
 type loop struct {
 	srv        *Server
+	number     int32 // among the loops of the server
+	ep         int   // of its runner
 	worker     Worker
 	conns      map[int32]*fdConn
 	guests     map[int32]*Carried
@@ -54,15 +56,16 @@ type socket struct {
 type fdConn struct {
 	s Session
 	socket
-	l      *loop
-	posted bool // it has a turn in this round
-	early  bool // input has arrived that the session cannot take yet
+	l       *loop
+	posted  bool // it has a turn in this round
+	ignored bool // the epoll does not have it
+	early   bool // input has arrived that the session cannot take yet
 }
 
 const idleEvents = unix.EPOLLRDHUP
 
-func newLoop(srv *Server) (*loop, error) {
-	l := &loop{srv: srv, worker: srv.handler.NewWorker(),
+func newLoop(srv *Server, number int) (*loop, error) {
+	l := &loop{srv: srv, number: int32(number), worker: srv.handler.NewWorker(),
 		conns: map[int32]*fdConn{}, guests: map[int32]*Carried{}, rbuf: make([]byte, readSize)}
 	return l, l.open()
 }
@@ -89,12 +92,11 @@ func (l *loop) adopt(nc net.Conn) bool {
 // begin starts to serve a connection. It runs on the loop's goroutine.
 func (l *loop) begin(c *fdConn) {
 	c.events = unix.EPOLLIN | idleEvents
-	ev := unix.EpollEvent{Events: c.events, Fd: int32(c.fd)}
 	if !l.srv.remember(&c.s) {
 		c.drop()
 		return
 	}
-	if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, c.fd, &ev); err != nil {
+	if err := l.control(unix.EPOLL_CTL_ADD, &c.socket); err != nil {
 		l.srv.log.Error("epoll refused a connection", "err", err)
 		c.drop()
 		return
@@ -111,22 +113,29 @@ func (c *fdConn) drop() {
 }
 
 // ready takes an event for the round of the runner r, which has begun at a time that sinceStart has returned.
-// It returns false if the event is for none of the loop's connections.
-func (l *loop) ready(r *runner, ev *unix.EpollEvent, began time.Duration) bool {
+func (l *loop) ready(r *runner, ev *unix.EpollEvent, began time.Duration) {
 	if c := l.conns[ev.Fd]; c != nil {
 		r.served(&c.pace, began)
 		c.ready, c.posted, r.turns = ev.Events, true, append(r.turns, c)
-		return true
-	}
-	if c := l.guests[ev.Fd]; c != nil {
+	} else if c := l.guests[ev.Fd]; c != nil {
 		r.served(&c.pace, began)
 		c.ready, r.guests = ev.Events, append(r.guests, c)
-		return true
 	}
-	if fd := int(ev.Fd); fd == l.wakeFD || fd == r.wakeFD {
-		drain(fd)
+}
+
+func (l *loop) control(op int, s *socket) error { return control(l.ep, op, s.fd, s.events, l.number) }
+
+// controlAll adds the files of the loop to the epoll of its runner, or removes them.
+func (l *loop) controlAll(op int) {
+	l.logError(control(l.ep, op, l.wakeFD, unix.EPOLLIN, noLoop))
+	for _, c := range l.conns {
+		if !c.ignored {
+			l.logError(l.control(op, &c.socket))
+		}
 	}
-	return false
+	for _, c := range l.guests {
+		l.logError(l.control(op, &c.socket))
+	}
 }
 
 // end closes the loop and its connections.
@@ -141,6 +150,7 @@ func (l *loop) end() {
 	for _, c := range l.guests {
 		c.leave(ErrLoopEnded)
 	}
+	l.controlAll(unix.EPOLL_CTL_DEL)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ended = true
@@ -300,10 +310,13 @@ func (l *loop) watch(s *socket, events uint32) error {
 		return nil
 	}
 	s.events = events
-	return unix.EpollCtl(l.ep, unix.EPOLL_CTL_MOD, s.fd, &unix.EpollEvent{Events: events, Fd: int32(s.fd)})
+	return l.control(unix.EPOLL_CTL_MOD, s)
 }
 
-func (c *fdConn) ignore() { _ = unix.EpollCtl(c.l.ep, unix.EPOLL_CTL_DEL, c.fd, nil) }
+func (c *fdConn) ignore() {
+	c.ignored = true
+	_ = c.l.control(unix.EPOLL_CTL_DEL, &c.socket)
+}
 
 func (c *fdConn) post(t task) {
 	c.l.mu.Lock()

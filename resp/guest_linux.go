@@ -86,7 +86,7 @@ func duplicate(nc net.Conn) int {
 
 // beginGuest begins to serve a guest. It runs on the loop's goroutine.
 func (l *loop) beginGuest(c *Carried) {
-	if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, c.fd, &unix.EpollEvent{Events: c.events, Fd: int32(c.fd)}); err != nil {
+	if err := l.control(unix.EPOLL_CTL_ADD, &c.socket); err != nil {
 		c.end(err)
 		return
 	}

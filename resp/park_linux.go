@@ -15,18 +15,24 @@ const parkAfter = 2 * time.Millisecond
 // for 10 ms, and meanwhile Go's monitor thread wakes every 20 µs. That was most of an idle node's processor time.
 // A busy runner does wait in a system call, because it wakes faster from that.
 type parking struct {
-	file    *os.File // an epoll that the scheduler watches; nil if there is none
+	ep      int      // the runner's
+	file    *os.File // an epoll that contains ep, and that the scheduler watches; nil if there is none
 	conn    syscall.RawConn
-	fd      int // of file
-	watched int // the epoll that file watches, or 0
+	fd      int  // of file
+	watches bool // the events of ep reach file
 }
 
-func (p *parking) open() {
+func (p *parking) open(ep int) {
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return
 	}
+	if control(fd, unix.EPOLL_CTL_ADD, ep, 0, noLoop) != nil {
+		unix.Close(fd)
+		return
+	}
 	_ = unix.SetNonblock(fd, true) // if it fails, so does wait
+	p.ep = ep
 	p.fd, p.file = fd, os.NewFile(uintptr(fd), "epoll")
 	p.conn, _ = p.file.SyscallConn() // fails only without a file
 }
@@ -37,30 +43,29 @@ func (p *parking) close() {
 	}
 }
 
-// wait waits for events of an epoll, and returns their number. It returns 0 if it cannot wait. The parking
-// goes on watching the epoll until leave is called, because to begin with that takes time for each socket.
-func (p *parking) wait(ep int, events []unix.EpollEvent) (n int) {
+// wait waits for events, and returns their number. It returns 0 if it cannot wait.
+func (p *parking) wait(events []unix.EpollEvent) (n int) {
 	if p.file == nil {
 		return 0
 	}
-	if p.watched != ep {
-		p.leave()
-		if watch(p.fd, ep, true) != nil {
-			return 0
-		}
-		p.watched = ep
-	}
+	p.watch(true)
 	_ = p.conn.Read(func(uintptr) (done bool) {
-		n = max(epollPoll(ep, events), 0)
+		n = max(epollPoll(p.ep, events), 0)
 		return n > 0
 	})
 	return n
 }
 
-// leave ends the watch, which makes each request of a busy runner more expensive.
-func (p *parking) leave() {
-	if p.watched != 0 {
-		_ = watch(p.fd, p.watched, false) // cannot fail
-		p.watched = 0
+// watch sets whether the scheduler learns of events. That must end before the runner waits in a system call, because
+// each event would wake a second thread.
+func (p *parking) watch(on bool) {
+	if on == p.watches {
+		return
 	}
+	p.watches = on
+	events := uint32(0)
+	if on {
+		events = unix.EPOLLIN
+	}
+	_ = control(p.fd, unix.EPOLL_CTL_MOD, p.ep, events, noLoop) // cannot fail
 }

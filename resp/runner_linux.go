@@ -10,17 +10,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runner is a goroutine that serves the loops that have it as their owner. When a loop gets another
-// owner, the runner hands it over between two rounds.
+// runner is a goroutine that serves the loops that have it as their owner. Its epoll has the sockets of all of them.
+// When a loop gets another owner, the runner hands it over between two rounds.
 type runner struct {
+	ep      int
 	events  []unix.EpollEvent
-	loops   []*loop           // used only by the goroutine
-	nested  []unix.EpollEvent // of a loop besides the first one
-	turns   []*fdConn         // connections that have a turn in this round, each once
-	guests  []*Carried        // those with an event in this round, and later those with output
-	peeks   []Peek            // memory for prefetch
-	busy    bool              // the last wait returned immediately, because something was ready
-	yielded time.Duration     // when it last called the Go scheduler, as returned by sinceStart
+	loops   []*loop       // used only by the goroutine
+	turns   []*fdConn     // connections that have a turn in this round, each once
+	guests  []*Carried    // those with an event in this round, and later those with output
+	peeks   []Peek        // memory for prefetch
+	busy    bool          // the last wait returned immediately, because something was ready
+	yielded time.Duration // when it last called the Go scheduler, as returned by sinceStart
 
 	waits   time.Duration // the average of the last waits
 	parking parking
@@ -33,15 +33,32 @@ type runner struct {
 	slept  atomic.Int64 // total time asleep before since, in ns
 	since  atomic.Int64 // when the present sleep began, as returned by sinceStart; 0 if it is awake
 
-	waker // ep is used while it has no loops
+	waker
 
 	inbox []*loop // mu guards the fields from here on
 	quit  bool    // end after the last loop has ended
 }
 
 func newRunner() (*runner, error) {
-	r := &runner{events: make([]unix.EpollEvent, maxEvents), nested: make([]unix.EpollEvent, maxEvents)}
-	return r, r.open()
+	ep, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	r := &runner{ep: ep, events: make([]unix.EpollEvent, maxEvents)}
+	if err := r.open(); err != nil {
+		unix.Close(ep)
+		return nil, err
+	}
+	if err := control(ep, unix.EPOLL_CTL_ADD, r.wakeFD, unix.EPOLLIN, noLoop); err != nil {
+		r.release()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *runner) release() {
+	r.waker.release()
+	unix.Close(r.ep)
 }
 
 // serve is the runner's goroutine. Each round handles the sockets that are ready, then what was posted to the
@@ -50,7 +67,7 @@ func newRunner() (*runner, error) {
 func (r *runner) serve() {
 	r.batch.open()
 	defer r.batch.close()
-	r.parking.open()
+	r.parking.open(r.ep)
 	defer r.parking.close()
 	for r.take() {
 		r.endRound()
@@ -76,7 +93,7 @@ func (r *runner) endRound() {
 	for i := len(r.loops) - 1; i >= 0; i-- {
 		switch l := r.loops[i]; {
 		case slices.Contains(ending, l):
-			r.remove(i)
+			r.loops = slices.Delete(r.loops, i, i+1)
 			l.end()
 		case l.owner.Load() != r:
 			r.handOver(i, l.owner.Load())
@@ -101,42 +118,25 @@ func (r *runner) pause() {
 
 // poll serves what is ready. It returns false if there was nothing.
 func (r *runner) poll() bool {
-	n := epollPoll(r.waitsAt(), r.events)
+	n := epollPoll(r.ep, r.events)
 	r.handle(n)
 	return n > 0
 }
 
-// waitsAt returns the epoll that covers all loops of the runner.
-func (r *runner) waitsAt() int {
-	if len(r.loops) == 0 {
-		return r.ep
-	}
-	return r.loops[0].ep
-}
-
-// handle serves the first n events of the epoll that waitsAt returns, and those of the nested epolls, as one
-// round. Clients have their turns about in the order in which their requests have arrived.
+// handle serves the first n events as one round. Clients have their turns in the order in which their requests have
+// arrived.
 func (r *runner) handle(n int) {
 	if n <= 0 {
 		return
 	}
-	if len(r.loops) == 0 {
-		drain(r.wakeFD)
-		return
-	}
 	r.rounds.Add(1)
-	now, events, full := sinceStart(), r.events[:n], n == len(r.events)
-	for i := range events {
-		if r.loops[0].ready(r, &events[i], now) || full {
-			continue
-		}
-		if at := slices.IndexFunc(r.loops, func(l *loop) bool { return l.ep == int(events[i].Fd) }); at > 0 {
-			r.pollNested(r.loops[at], now)
-		}
-	}
-	if full { // the nested epolls would otherwise wait behind all sockets of the first loop
-		for _, l := range r.loops[1:] {
-			r.pollNested(l, now)
+	now := sinceStart()
+	for i := range r.events[:n] {
+		ev := &r.events[i]
+		if ev.Pad == noLoop {
+			drain(int(ev.Fd))
+		} else if at := slices.IndexFunc(r.loops, func(l *loop) bool { return l.number == ev.Pad }); at >= 0 {
+			r.loops[at].ready(r, ev, now)
 		}
 	}
 	r.batch.receive(r.guests, r.turns)
@@ -192,12 +192,6 @@ func emptied[T any](s []T) []T {
 	return s[:0]
 }
 
-func (r *runner) pollNested(l *loop, now time.Duration) {
-	for i := range max(epollPoll(l.ep, r.nested), 0) {
-		l.ready(r, &r.nested[i], now)
-	}
-}
-
 // settle ends the turns of a round. Replies are sent only now, so that one Flush of a worker is enough
 // for all of them.
 func (r *runner) settle() {
@@ -241,35 +235,17 @@ func (r *runner) take() bool {
 
 // add begins to serve a loop.
 func (r *runner) add(l *loop) {
-	r.nest(false)
 	r.loops = append(r.loops, l)
-	r.nest(true)
-}
-
-func (r *runner) remove(i int) {
-	r.nest(false)
-	r.loops = slices.Delete(r.loops, i, i+1)
-	r.nest(true)
-}
-
-// nest makes the epoll of the first loop wait, or no longer wait, for the runner's wakeFD and for the
-// epolls of the other loops. So the clients of the first loop need one call of epoll, not two.
-func (r *runner) nest(on bool) {
-	r.parking.leave()
-	for i, l := range r.loops {
-		fd := l.ep
-		if i == 0 {
-			fd = r.wakeFD
-		}
-		l.logError(watch(r.loops[0].ep, fd, on))
-	}
+	l.ep = r.ep
+	l.controlAll(unix.EPOLL_CTL_ADD)
 }
 
 // handOver hands loop i over to another runner. If that one has ended, the loop stays, as the last
 // in the list.
 func (r *runner) handOver(i int, to *runner) {
 	l := r.loops[i]
-	r.remove(i)
+	r.loops = slices.Delete(r.loops, i, i+1)
+	l.controlAll(unix.EPOLL_CTL_DEL)
 	to.mu.Lock()
 	ended := to.ended
 	if !ended {
@@ -299,12 +275,11 @@ func (r *runner) sleep() {
 	if !r.busy {
 		r.since.Store(int64(began))
 		if r.waits > parkAfter {
-			n = r.parking.wait(r.waitsAt(), r.events)
-		} else if r.waits < parkAfter/8 {
-			r.parking.leave()
+			n = r.parking.wait(r.events)
 		}
 		if n == 0 {
-			n, _ = unix.EpollWait(r.waitsAt(), r.events, -1)
+			r.parking.watch(false)
+			n, _ = unix.EpollWait(r.ep, r.events, -1)
 		}
 		slept := sinceStart() - began
 		r.slept.Add(int64(slept))

@@ -13,8 +13,7 @@ import (
 // looks at its queue, and the others read awake after they have added to the queue. So at least one
 // of the two sees the other's change.
 type waker struct {
-	ep     int
-	wakeFD int         // an eventfd that wakes ep
+	wakeFD int         // an eventfd in that epoll
 	awake  atomic.Bool // the goroutine will look at its queue before it sleeps
 
 	mu    sync.Mutex // guards ended, and the queues of the owner
@@ -23,26 +22,11 @@ type waker struct {
 
 func (w *waker) open() (err error) {
 	w.awake.Store(true)
-	w.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
-	if err != nil {
-		return err
-	}
 	w.wakeFD, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
-	if err != nil {
-		unix.Close(w.ep)
-		return err
-	}
-	err = watch(w.ep, w.wakeFD, true)
-	if err != nil {
-		w.release()
-	}
 	return err
 }
 
-func (w *waker) release() {
-	unix.Close(w.ep)
-	unix.Close(w.wakeFD)
-}
+func (w *waker) release() { unix.Close(w.wakeFD) }
 
 func (w *waker) wake() {
 	if w.awake.Load() {
@@ -56,12 +40,13 @@ func (w *waker) wake() {
 	}
 }
 
-// watch makes an epoll wait, or no longer wait, until fd is readable.
-func watch(ep, fd int, on bool) error {
-	if !on {
-		return unix.EpollCtl(ep, unix.EPOLL_CTL_DEL, fd, nil)
-	}
-	return unix.EpollCtl(ep, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
+// noLoop stands for the number of a loop in the events of other files than sockets.
+const noLoop = -1
+
+// control adds a file to an epoll, changes the events that it waits for, or removes it. The events have the number of
+// the file's loop in Pad.
+func control(ep, op, fd int, events uint32, loop int32) error {
+	return unix.EpollCtl(ep, op, fd, &unix.EpollEvent{Events: events, Fd: int32(fd), Pad: loop})
 }
 
 // drain resets an eventfd.
