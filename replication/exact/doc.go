@@ -10,7 +10,7 @@
 //  2. If another owner is to lead the slot, the job is sent there with those behind it (forward.go, serve.go, early.go).
 //  3. Otherwise this node asks the owners for a term, unless it has one (elect.go).
 //  4. Its keys are moved to the log, unless they are there (move.go), or are new (tentative.go).
-//  5. It runs on this node's entries, and its changes go to the followers (lead.go, outbox.go, follow.go).
+//  5. It runs on this node's entries, and its changes go to the followers (lead.go, delay.go, outbox.go, follow.go).
 //  6. It ends when a quorum has accepted its write. The next job does not wait for that.
 //
 // The commands of a pipeline skip the queue if their slots are idle, and then need less memory (try.go).

@@ -38,6 +38,9 @@ func (s *slot) stepDown() action {
 		s.doubts++
 	}
 	return actionFunc(func() {
+		for i := range l.followers { // the next leader needs no copy if it has all writes
+			l.followers[i].out.hurry()
+		}
 		waits.end(errDeposed)
 		awaitingAll.end(nil)
 		if len(jobs) > 0 {

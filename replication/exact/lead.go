@@ -221,6 +221,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	s, log := l.s, l.s.l
 	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.unanimous, Time: log.o.Store.Clock().Report()}
 	var few [4]*follower
+	var delayed uint32                                         // the bits of followers
 	to, stragglers, changes := few[:0], false, journal.Changes // the job may end as soon as it waits
 	s.mu.Lock()
 	l.seq++
@@ -239,6 +240,9 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		switch f := &l.followers[i]; {
 		case f.streams:
 			to = append(to, f)
+			if l.mayDelay(f, j) {
+				delayed |= f.bit
+			}
 		case f.copy != nil:
 			f.copy.changed(r.Body)
 		default:
@@ -257,7 +261,11 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	}
 	s.mu.Unlock()
 	for _, f := range to {
-		f.out.send(&r, waiter{f, seq, s, l, j})
+		if delayed&f.bit != 0 {
+			f.out.sendLater(&r, waiter{f, seq, s, l, j})
+		} else {
+			f.out.send(&r, waiter{f, seq, s, l, j})
+		}
 	}
 	if b := s.buffer; b != nil && cap(changes) <= parcelBytes {
 		*b = changes
@@ -332,6 +340,7 @@ func (f *follower) answered(seq uint64, a *slotlog.Answer, err error) {
 		}
 		if seq > l.committed && l.enough(func(f *follower) bool { return f.accepted >= seq }) {
 			l.committed = seq
+			l.noteOvertaken(f, seq)
 		}
 	case err == nil && a.Status == slotlog.Refused:
 		l.ended, l.s.highest = true, max(l.s.highest, a.Promised)

@@ -135,6 +135,7 @@ type Log struct {
 	kept          atomic.Int64 // bytes of recent writes
 	listed        atomic.Int32 // number of states at the last survey
 	batchID       atomic.Uint64
+	overtakings   atomic.Uint64 // see noteOvertaken
 	arrived       atomic.Uint64 // the decision whose change has given this node all its logs
 	caughtUp      atomic.Bool   // the last survey has found no write that this node lacks
 	keepsUp       atomic.Bool   // it lacks none but the most recent ones: see noteLagging

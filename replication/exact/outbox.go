@@ -88,8 +88,12 @@ type outbox struct {
 	to    ring.ID
 	spare sync.Pool // of *parcel
 
-	mu   sync.Mutex // guards open, and the parcel in it
-	open *parcel    // takes further requests
+	overtaken atomic.Uint64 // Log.overtakings when another member last answered before this one
+	delaying  atomic.Bool   // endPeriod will be called; it is cleared under mu
+
+	mu      sync.Mutex // guards the fields below, and their parcel
+	open    *parcel    // takes further requests
+	delayed *parcel    // open, if the transport has not got it yet
 }
 
 // parcel is one message with requests. It grows until the transport is about to send it.
@@ -147,11 +151,16 @@ func (l *Log) askAlone(to ring.ID, r *slotlog.Request, done func(slotlog.Answer,
 }
 
 // send copies a request. The answer may come before it returns.
-func (o *outbox) send(r *slotlog.Request, w waiter) {
+func (o *outbox) send(r *slotlog.Request, w waiter) { o.add(r, w, false) }
+
+// add adds a request to the open parcel. Unless delay is set, that leaves as soon as possible.
+func (o *outbox) add(r *slotlog.Request, w waiter, delay bool) {
+	var previous, due *parcel
 	o.mu.Lock()
-	p, created := o.open, false
+	p := o.open
 	if p == nil || len(r.Body) > parcelBytes {
-		p, created = o.create(), true
+		previous, p = o.takeDelayed(), o.create()
+		o.delayed = p
 	}
 	p.requests, p.waiters = r.Append(p.requests), append(p.waiters, w)
 	prefetch.ForWriting([]prefetch.Lines{prefetch.After(p.requests), prefetch.After(p.waiters)})
@@ -159,9 +168,18 @@ func (o *outbox) send(r *slotlog.Request, w waiter) {
 	if len(p.waiters) == parcelRequests || len(p.requests) >= parcelBytes {
 		o.open = nil
 	}
+	if !delay || o.open == nil || !o.delaying.Load() {
+		due = o.takeDelayed()
+	}
 	o.mu.Unlock()
-	if created {
-		o.l.o.Transport.Gather(o.to, p.message, p.ended)
+	previous.start()
+	due.start()
+}
+
+// start gives a parcel to the transport. p may be nil.
+func (p *parcel) start() {
+	if p != nil {
+		p.of.l.o.Transport.Gather(p.of.to, p.message, p.ended)
 	}
 }
 

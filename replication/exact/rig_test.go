@@ -72,7 +72,9 @@ func (r *rig) primary(id ring.ID) { r.view.Primary = func(uint16) ring.ID { retu
 func (r *rig) leads() *leadership {
 	l := &leadership{s: r.s, self: me, term: rigTerm, intactLife: r.log.life.Load(), owners: r.log.owners(r.view, 0)}
 	for i, id := range []ring.ID{second, third} {
-		l.followers = append(l.followers, follower{l: l, id: id, bit: 1 << i, vote: slotlog.Full, streams: true, retry: 1})
+		l.followers = append(l.followers, follower{
+			l: l, id: id, out: r.log.outbox(id), bit: 1 << i, vote: slotlog.Full, streams: true, retry: 1,
+		})
 	}
 	r.s.lead, r.lead = l, l
 	r.s.state.Promised = rigTerm
