@@ -103,6 +103,9 @@ type Change struct {
 	Head   []byte
 	Body   []byte
 	At     int // only for Edit
+	// Diff is nil, or the edit of package delta that turns the old Value into the new one. An engine may log it
+	// unchecked. It is only for Put, and not for MetaOnly.
+	Diff []byte
 }
 
 // Visitor receives the entries of a scan in order.

@@ -147,11 +147,14 @@ func (o *op) plan(u *update, old *engine.Entry, grown *int64) {
 	if !ch.Varies {
 		most = min(most, maxEdit)
 	}
-	was, ok := o.t.Old[u.key].Value, false
-	o.edit, ok = delta.Append(o.edit[:0], was, ch.Head, ch.Body, most)
+	was, edit, ok := o.t.Old[u.key].Value, ch.Diff, len(ch.Diff) <= most
+	if edit == nil {
+		o.edit, ok = delta.Append(o.edit[:0], was, ch.Head, ch.Body, most)
+		edit = o.edit
+	}
 	if ok {
 		u.entry, u.check = -1, r.check(was)
-		o.edits.Add(k, u.check, &old.Meta, &ch.Meta, o.edit)
+		o.edits.Add(k, u.check, &old.Meta, &ch.Meta, edit)
 	}
 }
 

@@ -469,3 +469,23 @@ func TestLogEndsAtAGap(t *testing.T) {
 		must(t, e.Close())
 	}
 }
+
+// TestGivenEdit: the log gets the caller's edit, and a start replays it. This one replaces an unchanged byte, too.
+func TestGivenEdit(t *testing.T) {
+	fs := newMemFS()
+	o := quiet(fs)
+	e, value := openEdited(t, o), text(1, 300)
+	must(t, modify(e, appending(value), "key1"))
+	edit := []byte{0, 2 << 1, value[0], '!'}
+	pos, err := enginetest.Do(e, engine.Write, []engine.Key{placeOf("key1").Key("key1")}, func(t *engine.Txn) {
+		t.New[0] = engine.Change{Action: engine.Put, Body: []byte(value[:1] + "!" + value[2:]), Diff: edit}
+	})
+	must(t, errors.Join(err, e.Flush(), enginetest.Await(e, pos)))
+	kill(t, e)
+	if !bytes.Contains(fs.contents("data/"+segmentName(1)), edit) {
+		t.Error("the log lacks the edit")
+	}
+	e = open(t, o)
+	want(t, e, "key1", value[:1]+"!"+value[2:])
+	must(t, e.Close())
+}

@@ -12,8 +12,8 @@ const (
 	smallBlock = 64
 )
 
-// commonStart returns the number of equal bytes at the start of a and b.
-func commonStart(a, b []byte) (n int) {
+// CommonStart returns the number of equal bytes at the start of a and b.
+func CommonStart(a, b []byte) (n int) {
 	most := min(len(a), len(b))
 	a, b = a[:most], b[:most]
 	for n+largeBlock <= most && string(a[n:n+largeBlock]) == string(b[n:n+largeBlock]) {
@@ -33,8 +33,8 @@ func commonStart(a, b []byte) (n int) {
 	return n
 }
 
-// commonEnd returns the number of equal bytes at the end of a and b.
-func commonEnd(a, b []byte) int {
+// CommonEnd returns the number of equal bytes at the end of a and b.
+func CommonEnd(a, b []byte) int {
 	most := min(len(a), len(b))
 	a, b = a[len(a)-most:], b[len(b)-most:]
 	if most == 0 || &a[0] == &b[0] {

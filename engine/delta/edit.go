@@ -34,7 +34,7 @@ func Append(dst, old, head, body []byte, most int) (_ []byte, ok bool) {
 	n := min(len(head), len(old))
 	w.replace(old[:n], head)
 	old = old[n:]
-	end := commonEnd(old, body)
+	end := CommonEnd(old, body)
 	w.compare(old[:len(old)-end], body[:len(body)-end])
 	if len(w.b) > w.limit || w.failed {
 		return w.b[:len(dst)], false
@@ -53,7 +53,7 @@ type writer struct {
 // compare appends the hunks that turn was into is.
 func (w *writer) compare(was, is []byte) {
 	for !w.failed {
-		n := commonStart(was, is)
+		n := CommonStart(was, is)
 		w.kept += n
 		was, is = was[n:], is[n:]
 		if len(was) == 0 && len(is) == 0 {
@@ -78,7 +78,7 @@ func rejoin(was, is []byte) (inWas, inIs int) {
 			found = search(was, anchor, at)
 		}
 		if found >= 0 {
-			n := commonEnd(was[:found], is[:at])
+			n := CommonEnd(was[:found], is[:at])
 			return found - n, at - n
 		}
 	}
@@ -97,14 +97,15 @@ func search(was, anchor []byte, at int) int {
 	return bytes.Index(was[:min(len(was), 4*at+64, maxSearch)], anchor)
 }
 
-// replace appends the hunks that replace was by is. If their lengths are equal, it keeps runs of equal bytes.
+// replace appends the hunks that replace was by is. If their lengths are equal, it keeps runs of equal bytes,
+// unless they are too long to be compared byte by byte.
 func (w *writer) replace(was, is []byte) {
-	if len(was) != len(is) {
+	if len(was) != len(is) || len(is) > maxSearch {
 		w.hunk(is, len(was))
 		return
 	}
 	for !w.failed {
-		n := commonStart(was, is)
+		n := CommonStart(was, is)
 		w.kept += n
 		was, is = was[n:], is[n:]
 		if len(is) == 0 {

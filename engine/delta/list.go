@@ -48,7 +48,7 @@ func (l *List) Bytes() []byte { return l.b }
 
 // Add adds the edit of an entry whose meta changes from was to is.
 func (l *List) Add(k *engine.Key, check Check, was, is *engine.Meta, edit []byte) {
-	shared, place := commonStart(l.name, k.Name), int(k.Space)<<slotBits|int(k.Slot)
+	shared, place := CommonStart(l.name, k.Name), int(k.Space)<<slotBits|int(k.Slot)
 	flags := shared << flagBits
 	if place != l.place {
 		flags |= newPlace

@@ -237,7 +237,8 @@ func (a *applier) change(e *engine.Txn, p *appliedWrite, c *slotlog.Change, i in
 		return true
 	}
 	to.Action, to.Meta = engine.Put, c.Meta
-	to.Varies = c.Space == pageSpace || isKeys(c.Space) && typeOf(&to.Meta) != record.String
+	to.Varies = c.Space == pageSpace || isKeys(c.Space) && (typeOf(&to.Meta) != record.String || hasPages(&to.Meta))
+	to.Diff = c.Hunks()
 	to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values)
 	if !ok {
 		p.result.Err = ErrDiffers

@@ -296,12 +296,8 @@ func (j *Journal) record(e *engine.Txn) bool {
 			continue
 		}
 		k, c := &e.Keys[i], &e.New[i]
-		switch {
-		case j.Most == 0:
-		case c.Action == engine.Delete:
-			j.Changes = slotlog.AppendRemoval(j.Changes, k.Space, k.Name)
-		default:
-			j.Changes = slotlog.AppendChange(j.Changes, k.Space, k.Name, (*[16]byte)(&c.Meta), e.Old[i].Value, c.Head, c.Body)
+		if j.Most > 0 {
+			j.encode(k, e.Old[i].Value, c)
 		}
 		some = true
 		size := len(c.Head) + len(c.Body)
@@ -325,6 +321,25 @@ func (j *Journal) record(e *engine.Txn) bool {
 		}
 	}
 	return true
+}
+
+// leastSent is the length from which the followers get the difference of a value that has no pages and is none. They
+// store a shorter one without reading the old one.
+const leastSent = 128
+
+// encode adds the change of an entry to Changes. This node's engine gets the same difference as the followers.
+func (j *Journal) encode(k *engine.Key, old []byte, c *engine.Change) {
+	meta := (*[16]byte)(&c.Meta)
+	paged := k.Space == pageSpace || isKeys(k.Space) && hasPages(&c.Meta)
+	c.Varies = c.Varies || paged
+	switch {
+	case c.Action == engine.Delete:
+		j.Changes = slotlog.AppendRemoval(j.Changes, k.Space, k.Name)
+	case j.l.store.advanced.Load() && len(old) > 0 && (paged || len(c.Body) >= leastSent):
+		j.Changes, c.Diff = slotlog.AppendDifference(j.Changes, k.Space, k.Name, meta, old, c.Head, c.Body)
+	default:
+		j.Changes = slotlog.AppendChange(j.Changes, k.Space, k.Name, meta, old, c.Head, c.Body)
+	}
 }
 
 // rejected must be called if the engine has failed the transaction.

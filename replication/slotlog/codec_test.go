@@ -23,22 +23,38 @@ func TestEdits(t *testing.T) {
 		body := slices.Concat(was[:from], added, was[rapid.IntRange(from, len(was)).Draw(t, "to"):])
 		old, meta := slices.Concat(text(len(head), len(head)), was), [16]byte{1, 15: 2}
 
-		encoded := AppendChange(nil, 3, []byte("name"), &meta, old, head, body)
+		encoded, hunks := AppendDifference([]byte("earlier"), 3, []byte("name"), &meta, old, head, body)
+		encoded = encoded[len("earlier"):]
+		if rapid.Bool().Draw(t, "for 0.2.0") {
+			encoded, hunks = AppendChange(nil, 3, []byte("name"), &meta, old, head, body), nil
+		}
 		var c Change
 		r := NewReader(encoded)
 		r.Change(&c)
 		got, _, ok := c.Value(old, []byte("in use"))
 		if r.End() != nil || !ok || !bytes.Equal(got, slices.Concat(head, body)) || c.Size() != len(got) ||
-			c.Space != 3 || string(c.Name) != "name" || c.Meta != meta {
+			c.Space != 3 || string(c.Name) != "name" || c.Meta != meta || !bytes.Equal(c.Hunks(), hunks) {
 			t.Fatalf("got %q, %v from %+v", got, ok, c)
 		}
 		if from >= header && len(encoded) > 256 {
 			t.Fatalf("the change has %d bytes", len(encoded))
 		}
-		if _, _, ok := c.Value(bytes.ToUpper(old), nil); ok && c.kept+c.trailing > 0 {
+		if other, _, ok := c.Value(bytes.ToUpper(old), nil); ok && !bytes.Equal(other, got) {
 			t.Fatal("the edit was applied to another value")
 		}
 	})
+}
+
+// TestLongDifference has hunks whose length takes more than one byte.
+func TestLongDifference(t *testing.T) {
+	old := bytes.Repeat([]byte("page"), 1000)
+	body := slices.Concat(old, bytes.Repeat([]byte("more"), 100))
+	encoded, hunks := AppendDifference(nil, 1, []byte("k"), new([16]byte), old, nil, body)
+	c, err := readAll((*Reader).Change)(encoded)
+	got, _, ok := c.Value(old, nil)
+	if err != nil || !ok || !bytes.Equal(got, body) || len(encoded) > 420 || !bytes.Equal(hunks, c.Hunks()) {
+		t.Errorf("a change of %d bytes gives %d bytes, %v, %v", len(encoded), len(got), ok, err)
+	}
 }
 
 // TestMessages checks that requests and answers survive their short forms and their long ones.
@@ -80,6 +96,8 @@ func FuzzDecoders(f *testing.F) {
 	f.Add((&Claim{Moving: true, Parked: true, Value: &w.Values[0]}).Append(nil))
 	f.Add(History{{1, 2}, {3, 4}}.Append(nil))
 	f.Add(AppendChange(nil, 1, []byte("k"), new([16]byte), page, nil, append(page, 'x')))
+	different, _ := AppendDifference(nil, 1, []byte("k"), &[16]byte{1}, page, []byte("head"), page)
+	f.Add(different)
 	f.Add(AppendRemoval(nil, 1, []byte("k")))
 	f.Add(AppendWords(nil, [][]byte{nil, page}))
 	f.Fuzz(func(t *testing.T, data []byte) {
