@@ -53,7 +53,7 @@ func (s *Session) resizeInput(size int) {
 			return
 		}
 	}
-	s.in, s.mapped = append(s.srv.buffers.get(size), old...), false
+	s.in, s.mapped = append(s.srv.buffers.get(max(size, bufferSize)), old...), false
 	s.srv.recycle(old, was)
 }
 
@@ -177,18 +177,20 @@ const (
 	// for a read.
 	bufferSize = 16 << 10
 	minRead    = 2 << 10
+	// leastPooled is the size of the smallest buffers in a bufferPool.
+	leastPooled = 1 << 10
 )
 
-// bufferPool recycles buffers for input and replies. Their sizes are the powers of two from bufferSize to 4 MB. A new
+// bufferPool recycles buffers for input and replies. Their sizes are the powers of two from leastPooled to 4 MB. A new
 // buffer must be cleared, causes page faults, and makes the collector run; that costs more than a large command itself.
 // Sessions hold buffers only while they have bytes in them, and the collector frees those that stay unused for two of
 // its cycles.
-type bufferPool [9]sync.Pool
+type bufferPool [13]sync.Pool
 
 // poolIndex returns the index of the pool whose buffers hold n bytes, or len(bufferPool) if there
 // is none.
 func poolIndex(n int) int {
-	return min(bits.Len(uint(max(n-1, 0)/bufferSize)), len(bufferPool{}))
+	return min(bits.Len(uint(max(n-1, 0)/leastPooled)), len(bufferPool{}))
 }
 
 // get returns an empty buffer with room for n bytes. The bytes beyond its length may be another
@@ -199,13 +201,13 @@ func (p *bufferPool) get(n int) []byte {
 		return make([]byte, 0, n)
 	}
 	if b, ok := p[c].Get().(*byte); ok {
-		return unsafe.Slice(b, bufferSize<<c)[:0]
+		return unsafe.Slice(b, leastPooled<<c)[:0]
 	}
-	return make([]byte, 0, bufferSize<<c)
+	return make([]byte, 0, leastPooled<<c)
 }
 
 func (p *bufferPool) put(b []byte) {
-	if c := poolIndex(cap(b)); c < len(p) && cap(b) == bufferSize<<c {
+	if c := poolIndex(cap(b)); c < len(p) && cap(b) == leastPooled<<c {
 		p[c].Put(unsafe.SliceData(b))
 	}
 }

@@ -195,7 +195,7 @@ func (s *Session) compose() {
 	i, from := 0, 0
 	// A large reply brings its own chunk.
 	if l := s.laters[0]; l.known && len(l.w.buf) < flushAt && len(s.out.chunks) == 0 {
-		s.out.lend(s.tr.borrow())
+		s.out.lend(s.roomForKnown())
 	}
 	for ; i < len(s.laters) && s.laters[i].known; i++ {
 		l := s.laters[i]
@@ -232,6 +232,23 @@ func (s *Session) compose() {
 	for _, l := range s.laters {
 		l.at -= end
 	}
+}
+
+// roomForKnown returns a buffer with room for the replies that compose copies first, so that they leave in one write.
+func (s *Session) roomForKnown() []byte {
+	size := len(s.w.buf)
+	for _, l := range s.laters {
+		if !l.known || len(l.w.buf) >= flushAt {
+			break
+		}
+		size += len(l.w.buf)
+	}
+	b := s.tr.borrow()
+	if size <= max(cap(b), bufferSize) {
+		return b
+	}
+	s.tr.giveBack(b)
+	return s.srv.buffers.get(min(size, turnBytes))
 }
 
 // Push sends the client a message that is not a reply. frame is one complete encoded value. Any

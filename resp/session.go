@@ -225,7 +225,7 @@ func (s *Session) run(fresh []byte) {
 	case own && s.in != nil: // otherwise a command keeps it
 		s.in = s.in[:copy(s.in, rest)]
 	default:
-		s.in = append(s.srv.buffers.get(len(rest)+minRead), rest...)
+		s.in = append(s.srv.buffers.get(max(len(rest)+minRead, bufferSize)), rest...)
 	}
 }
 

@@ -23,7 +23,7 @@ type window struct {
 }
 
 // keepLaters is the number of Laters that a window keeps for reuse, each with a buffer of at most
-// keepReply bytes.
+// keepReply bytes. Larger buffers return to the server's pool.
 const (
 	keepLaters = 1024
 	keepReply  = 4 << 10
@@ -44,10 +44,15 @@ func (w *window) later() *Later {
 // kept takes back a Later whose reply has been moved to the output. Nothing may refer to it any
 // more.
 func (w *window) kept(l *Later) {
-	if len(w.spare) < keepLaters && cap(l.w.buf) <= keepReply {
-		buf := l.w.buf[:0]
+	buf := l.w.buf
+	keep := len(w.spare) < keepLaters
+	if !keep || buf == nil || cap(buf) > keepReply {
+		l.s.srv.buffers.put(buf)
+		buf = l.first[:]
+	}
+	if keep {
 		*l = Later{}
-		l.w.buf = buf
+		l.w.buf = buf[:0]
 		w.spare = append(w.spare, l)
 	}
 }

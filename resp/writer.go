@@ -134,7 +134,7 @@ func (w *Writer) anyBulk(b []byte) {
 // growFromPool makes room for n more bytes, if that takes a buffer of a size that the pool has.
 func (w *Writer) growFromPool(n int) {
 	need := len(w.buf) + n
-	if need <= max(cap(w.buf), bufferSize) || w.pool == nil || poolIndex(need) == len(w.pool) {
+	if need <= max(cap(w.buf), leastPooled/2) || w.pool == nil || poolIndex(need) == len(w.pool) {
 		return
 	}
 	old := w.buf
