@@ -60,7 +60,9 @@ func TestElsewhereFollowsEveryWrite(t *testing.T) {
 			}
 			var w Written
 			s.must(func(done func(error)) { x.setWith("k", "v", Call{Written: &w}, done) })
-			s.must(func(done func(error)) { x.setWith("large", string(make([]byte, 2*MaxQuick)), Call{Written: &w}, done) })
+			s.must(func(done func(error)) {
+				x.setWith("large", string(make([]byte, maxQuickRecord)), Call{Written: &w}, done)
+			})
 			s.run()
 			if yes, known := w.Elsewhere(0, 2, func() {}); yes == away || !known {
 				t.Errorf("one is away %v: all writes are elsewhere %v, known %v", away, yes, known)

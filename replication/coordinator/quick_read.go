@@ -69,9 +69,9 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	q.left.Store(1)
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
+	q.records.KeysOf(t)
 	var queued keySet
 	for i := range t.Len() {
-		q.records.Key(t.KeyAt(i))
 		if c.queues.queued(t.KeyAt(i)) {
 			queued |= q.commandOf(i)
 		}

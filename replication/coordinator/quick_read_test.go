@@ -39,3 +39,23 @@ func TestReadsOfEqualCopiesMoveNoValues(t *testing.T) {
 		}
 	}
 }
+
+// TestLargeWriteCopiesNoValue checks that a SET up to the limit of quick writes saves the copy that an overwrite makes.
+func TestLargeWriteCopiesNoValue(t *testing.T) {
+	allocated := func(size int) int {
+		s := newSim(t, 1, three)
+		value := strings.Repeat("v", size)
+		s.mustSet(0, "k", value)
+		s.run()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.mustSet(0, "k", value)
+		s.run()
+		runtime.ReadMemStats(&after)
+		return int(after.TotalAlloc - before.TotalAlloc)
+	}
+	quick, general := allocated(maxQuickRecord-1), allocated(maxQuickRecord)
+	if general-quick < maxQuickRecord/2 {
+		t.Errorf("a quick write allocates %d bytes, and a general one %d", quick, general)
+	}
+}

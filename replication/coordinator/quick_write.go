@@ -11,7 +11,7 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// quickWrite writes keys in the usual case: all owners are reachable, the values are small, and W owners hold nothing
+// quickWrite writes keys in the usual case: all owners are reachable, the values are not huge, and W owners hold nothing
 // greater. It makes the records, stores them here and sends them as an overwrite does. In any other case an overwrite
 // takes its place for a key: without releasing it, if nothing is stored yet; otherwise when all owners have replied,
 // with the same record, as if it started over by a newer ring.
@@ -62,6 +62,8 @@ const (
 	maxPeers = 4 // other owners
 	// MaxQuick is the size up to which a value is sent together with others.
 	MaxQuick = 4 << 10
+	// maxQuickRecord bounds the key and the value together. Only an overwrite checks MaxBytes.
+	maxQuickRecord = 1 << 20
 )
 
 // startQuickWrite returns false, and does nothing, if a quick write is not possible.
@@ -165,8 +167,8 @@ func (q *quickWrite) Decide(r *replica.Records) {
 		unsure = 1
 	}
 	for i := range plain.each {
-		if result, data, expireAt := t.Outcome(i); result == replica.Changed && len(data) <= MaxQuick {
-			k := &q.keys[i]
+		k := &q.keys[i]
+		if result, data, expireAt := t.Outcome(i); result == replica.Changed && len(k.key[0].Name)+len(data) <= maxQuickRecord {
 			old, _ := r.Versioned(i)
 			k.record.SetPut(old, q.c.store.Mint(k.key[0].Slot, old.Floor(nil), now), record.NewValue(data, expireAt))
 			r.Put(i, &k.record)

@@ -87,7 +87,7 @@ func (x *call[T]) start(to ring.ID, since time.Duration, request []byte) {
 }
 
 // maxKept is the maximum size of a request whose memory is reused.
-const maxKept = 64 << 10
+const maxKept = 256 << 10
 
 func (x *call[T]) end(answer []byte, err error) {
 	var result, none T

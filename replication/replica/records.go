@@ -82,6 +82,13 @@ func (r *Records) Reset(s *Store, mode engine.Mode, step RecordStep) {
 	r.tries = 0
 }
 
+// KeysOf is Key for each key of t, which are known to differ. r must have no keys yet.
+func (r *Records) KeysOf(t *Txn) {
+	for i := range t.Len() {
+		r.eng.Keys = append(r.eng.Keys, r.order.stored(t.KeyAt(i)))
+	}
+}
+
 // Trim releases the memory of values after the end of the transaction. Its results and keys remain.
 func (r *Records) Trim() {
 	for i := range r.recs {
