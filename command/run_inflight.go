@@ -69,13 +69,17 @@ type pendingKey struct {
 // arguments, and the expected bytes of replies, if they are as large as recent ones. A command that
 // exceeds them blocks the session.
 const (
-	maxInflight   = 128
-	maxArgBytes   = 16 << 10
-	maxReplyBytes = 32 << 20
-	firstReply    = 2 << 20 // before the size of a reply is known
+	maxInflight     = 128
+	maxInflightKeys = 1024 // for a command with several keys, which may bring maxInflight for each
+	maxArgBytes     = 16 << 10
+	maxReplyBytes   = 32 << 20
+	firstReply      = 2 << 20 // before the size of a reply is known
 )
 
 func (f *inflight) expectedReply() int { return cmp.Or(f.reply, firstReply) }
+
+// replied notes the size of a reply.
+func (f *inflight) replied(size int) { f.reply = max(size, f.expectedReply()/2, 1) }
 
 // overwrites reports whether a command is an overwrite that Copies executes.
 func (s *Server) overwrites(r *row, args [][]byte) bool {
@@ -94,8 +98,14 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 		return 0, false
 	}
 	follows := kind == reading && t.Len() == 1
+	var running hashFilter
+	if t.Len() > 1 {
+		for i := range f.keys {
+			running.add(f.keys[i].hash)
+		}
+	}
 	for i := range t.Len() {
-		if hash, _ := t.HashAt(i); f.conflicts(hash, kind, overwrite, follows) {
+		if hash, _ := t.HashAt(i); (t.Len() == 1 || running.mayHave(hash)) && f.conflicts(hash, kind, overwrite, follows) {
 			if slices.ContainsFunc(f.keys, func(a pendingKey) bool { return a.hash == hash && a.multiSlot != notMultiSlot && a.kind == kind }) {
 				f.unbatched = unbatchedCommands
 			}
@@ -104,6 +114,12 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	}
 	return 0, false
 }
+
+// hashFilter is a set of hashes that may also report others.
+type hashFilter [64]uint64
+
+func (f *hashFilter) add(hash uint64)          { f[hash>>6%64] |= 1 << (hash % 64) }
+func (f *hashFilter) mayHave(hash uint64) bool { return f[hash>>6%64]&(1<<(hash%64)) != 0 }
 
 // conflicts reports whether a command must wait for a running command on the key with the given
 // hash.
@@ -143,7 +159,7 @@ func (f *inflight) lastRead(hash uint64) *started {
 func (cl *client) admit(x *started) bool {
 	f, c := &cl.inflight, &x.call
 	n, kind := c.Txn.Len(), c.srv.overlapOf(c.row)
-	if kind == noOverlap || n == 0 || len(f.keys)+n > maxInflight || wordBytes(c.Args) > maxArgBytes || c.row.large(c.Args) ||
+	if kind == noOverlap || n == 0 || len(f.keys)+n > min(n*maxInflight, maxInflightKeys) || wordBytes(c.Args) > maxArgBytes || c.row.large(c.Args) ||
 		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.Args) {
 		return false
 	}
@@ -164,7 +180,7 @@ func (cl *client) admit(x *started) bool {
 func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
 	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
-	f.reply = max(size, f.expectedReply()/2, 1)
+	f.replied(size)
 	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false, false)) {
 		f.queued = false
 		cl.s.Resume()

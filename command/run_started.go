@@ -76,6 +76,7 @@ func (w *worker) prefetchSpare(n int) {
 const (
 	keepStarted = 8 * maxInflight // some clients have this many running commands with deep pipelines
 	keepArgs    = 4 << 10
+	keepCopied  = maxArgBytes // a batch has that many
 	keepWords   = 128
 )
 
@@ -202,9 +203,9 @@ func (x *started) takeBatch(b *batch) {
 }
 
 // keepArgs makes the arguments valid until the end of a command that continues outside of the
-// session's turn. It copies them to buf, or keeps the session's input if they are large.
+// session's turn. It copies them to buf. If they are large, and much of the session's input, it keeps that.
 func (c *call) keepArgs(buf []byte, args [][]byte) (*resp.Kept, []byte, [][]byte) {
-	if c.s.Input() >= engine.Large && wordBytes(c.Args) >= engine.Large {
+	if n := c.s.Input(); n > maxArgBytes && wordBytes(c.Args) > max(maxArgBytes, min(n/2, engine.Large)) {
 		if kept := c.s.Keep(); kept != nil {
 			return kept, buf, append(args, c.Args...)
 		}
@@ -216,6 +217,7 @@ func (c *call) keepArgs(buf []byte, args [][]byte) (*resp.Kept, []byte, [][]byte
 // copyWords copies words to buf.
 func copyWords(buf []byte, to, words [][]byte) ([]byte, [][]byte) {
 	buf = slices.Grow(buf, wordBytes(words))
+	to = slices.Grow(to, len(words))
 	for _, word := range words {
 		from := len(buf)
 		buf = append(buf, word...)
@@ -327,6 +329,8 @@ func (x *started) finish() bool {
 	}
 	if x.overlaps {
 		c.cl.complete(x, c.W.Len())
+	} else if c.row.has(readonly) { // it may have run alone because the size was unknown
+		c.cl.inflight.replied(c.W.Len())
 	}
 	if took := x.endedAt.Sub(x.startedAt); c.batch != nil {
 		c.batch.executed(c, took)
@@ -346,7 +350,7 @@ func (x *started) finish() bool {
 
 // free keeps x for reuse, unless it refers to much memory.
 func (w *worker) free(x *started) {
-	if len(w.spare) == keepStarted || x.kept != nil || cap(x.buf) > keepArgs || cap(x.args) > keepWords ||
+	if len(w.spare) == keepStarted || x.kept != nil || cap(x.buf) > keepCopied || cap(x.args) > keepWords ||
 		cap(x.replies.Bytes()) > keepArgs {
 		return
 	}

@@ -124,6 +124,32 @@ func TestReadsOfAPipelineOverlap(t *testing.T) {
 	}
 }
 
+// TestReadsOfManyKeysOverlap checks that a long MGET waits only for those that share a key with it.
+func TestReadsOfManyKeysOverlap(t *testing.T) {
+	n, e := startSlowNode(t)
+	p := n.dial()
+	mget := func(prefix string) string {
+		command := "MGET"
+		for i := range 200 {
+			command += fmt.Sprint(" ", prefix, i)
+		}
+		return command
+	}
+	for range 10 { // so that the size of its replies is known
+		p.do(mget("warm"))
+	}
+	v := newValve(t, e, "a0")
+	p.send(mget("a"), mget("b"), "MGET c a199")
+	eventually(t, "the second one was carried out", func() bool { return v.came("b0") })
+	n.front.Each(func(*resp.Session) bool { return true })
+	if v.came("c") {
+		t.Error("a read has overtaken another one of the same key")
+	}
+	v.letGo("a0")
+	none := "*200\r\n" + strings.Repeat("$-1\r\n", 200)
+	p.want(none, none, "*2\r\n$-1\r\n$-1\r\n")
+}
+
 // TestWritesKeepTheirPlace checks that a write waits for earlier reads, and that later commands
 // wait for the write.
 func TestWritesKeepTheirPlace(t *testing.T) {

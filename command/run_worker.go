@@ -395,7 +395,7 @@ func (c *call) anchor(has flag, database uint8) {
 // own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
 func (c *call) own(touch bool) {
 	c.Txn.Origin = c.s.ID()
-	if c.row.has(batchable) && !c.InExec {
+	if (c.row.has(batchable) || c.row.full == "mget") && !c.InExec {
 		c.Txn.TouchOnly(touch)
 	} else {
 		c.Txn.NoteUse(touch)
