@@ -44,6 +44,7 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 		}
 		return 1
 	}
+	paceCollector()
 	go forwardShutdowns(n, stop)
 	defer writePID(cfg, log)()
 	notify(cfg, log, "READY=1")

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// The data is outside of Go's heap, so that heap is small, and Go's default collects it after every few megabytes. Scripts
+// make so much garbage in a millisecond. So the heap gets more room while collections are frequent.
+const (
+	heapRoom       = 24 << 20              // bytes of garbage between two collections, if they are frequent
+	frequent       = 50 * time.Millisecond // collections that follow each other within this time are frequent
+	calm           = 10 * time.Second      // after this time without a collection, the room goes back to the system
+	defaultPercent = 100                   // Go's GOGC
+	leastHeap      = 4 << 20               // Go multiplies this size by GOGC too, and collects no smaller heap
+)
+
+// collector is the part of Go's runtime that pace controls.
+type collector struct {
+	cycles     <-chan uint64 // gets the bytes of live objects after a collection
+	setPercent func(int) (previous int)
+	release    func()
+}
+
+// paceCollector starts a goroutine that paces the garbage collector until the process ends, unless GOGC is set.
+func paceCollector() {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	cycles := make(chan uint64, 1)
+	reportCycles(cycles)
+	go collector{cycles, debug.SetGCPercent, debug.FreeOSMemory}.pace()
+}
+
+// reportCycles sends the bytes of live objects after each collection, if the channel has room.
+func reportCycles(cycles chan<- uint64) {
+	runtime.AddCleanup(new(*byte), func(cycles chan<- uint64) {
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(live)
+		reportCycles(cycles)
+		select {
+		case cycles <- live[0].Value.Uint64():
+		default:
+		}
+	}, cycles)
+}
+
+// pace runs until cycles is closed.
+func (c collector) pace() {
+	var previous time.Time
+	for live := range c.cycles {
+		if time.Since(previous) < frequent {
+			c.giveRoom(live)
+		}
+		previous = time.Now()
+	}
+}
+
+// giveRoom keeps heapRoom free until the node is calm, or until the heap is so large that it gets as much anyway.
+func (c collector) giveRoom(live uint64) {
+	timer := time.NewTimer(calm)
+	defer timer.Stop()
+	percent := defaultPercent
+	for open := true; open && live < heapRoom; timer.Reset(calm) {
+		// Only whole steps count, because each change stops all goroutines.
+		if p := int(heapRoom/max(live, leastHeap)) * defaultPercent; p != percent {
+			percent = p
+			c.setPercent(p)
+		}
+		select {
+		case live, open = <-c.cycles:
+		case <-timer.C:
+			c.setPercent(defaultPercent)
+			c.release()
+			return
+		}
+	}
+	if percent != defaultPercent {
+		c.setPercent(defaultPercent)
+	}
+}

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"runtime"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestPace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cycles := make(chan uint64)
+		defer close(cycles)
+		percent, released := defaultPercent, 0
+		go collector{cycles, func(p int) int {
+			percent = p
+			return 0
+		}, func() { released++ }}.pace()
+		for i, step := range []struct {
+			after             time.Duration
+			live              uint64 // in MB
+			percent, released int
+		}{
+			{0, 1, 100, 0},
+			{time.Second, 1, 100, 0},
+			{time.Millisecond, 1, 600, 0},
+			{time.Second, 8, 300, 0},
+			{time.Second, 100, 100, 0},
+			{time.Millisecond, 100, 100, 0},
+			{time.Minute, 1, 100, 0},
+			{time.Millisecond, 1, 600, 0},
+			{time.Minute, 1, 100, 1},
+		} {
+			<-time.After(step.after)
+			cycles <- step.live << 20
+			synctest.Wait()
+			if percent != step.percent || released != step.released {
+				t.Fatalf("after cycle %d GOGC is %d, and memory was released %d times", i, percent, released)
+			}
+		}
+	})
+}
+
+// TestCyclesAreReported does not end if the reports stop.
+func TestCyclesAreReported(t *testing.T) {
+	cycles := make(chan uint64, 1)
+	reportCycles(cycles)
+	for range 3 {
+		runtime.GC()
+		if live := <-cycles; live == 0 {
+			t.Error("the heap is empty")
+		}
+	}
+}
