@@ -64,12 +64,15 @@ func (p *page) count() int64 {
 	return p.countBefore(len(p.b))
 }
 
+// countAt returns the number of items below the child that ends at an offset.
+func countAt(b []byte, end int) int64 { return int64(binary.LittleEndian.Uint64(b[end-8:end]) >> 16) }
+
 // countBefore returns the number of items below the children before an offset.
 func (p *page) countBefore(off int) (sum int64) {
 	if b := p.b; p.has(sameLengths) && b[4] == childSize {
 		size := int(b[3]) + childSize
 		for end := pageHead + size; end <= off; end += size {
-			sum += int64(binary.LittleEndian.Uint64(b[end-8:end]) >> 16)
+			sum += countAt(b, end)
 		}
 		return sum
 	}
@@ -128,14 +131,23 @@ func (p *page) childOfHash(hash uint64) int {
 // childAt returns the offset of the child that contains the i-th of n items, the number of items before
 // that item in the child, and the number of items in it.
 func (p *page) childAt(i, n int64) (off int, rest, count int64) {
-	if p.has(sameLengths) && i > n/2 {
-		size := int(p.b[3]) + int(p.b[4])
-		for off = len(p.b) - size; ; off -= size {
-			_, count, _ = p.child(off)
-			n -= count
-			if i >= n || off == pageHead {
-				return off, i - n, count
+	if b := p.b; p.has(sameLengths) && b[4] == childSize {
+		size := int(b[3]) + childSize
+		if i > n/2 {
+			for end := len(b); ; end -= size {
+				count = countAt(b, end)
+				n -= count
+				if i >= n || end-size == pageHead {
+					return end - size, i - n, count
+				}
 			}
+		}
+		for end := pageHead + size; ; end += size {
+			count = countAt(b, end)
+			if i < count || end == len(b) {
+				return end - size, i, count
+			}
+			i -= count
 		}
 	}
 	for off = pageHead; ; {

@@ -179,6 +179,6 @@ func (t *tree) pushBeside(last bool, element []byte) {
 	if last {
 		off, where = len(branch.b), atEnd
 	}
-	branch.insert(off, nil, t.add(part{b: pack(&t.pages.mem, t.flags, []item{{key: element}}), count: 1}))
+	branch.insert(off, t.labelFor(element), t.add(part{b: pack(&t.pages.mem, t.flags, []item{{key: element}}), count: 1}))
 	t.split(where)
 }

@@ -116,7 +116,7 @@ func (s *Stream) replaceBlock(i int64, x *block, more []byte) {
 // Delete deletes an entry, and reports whether it existed.
 func (s *Stream) Delete(id StreamID) bool {
 	s.settleTail()
-	i := s.blocks.find(id)
+	i := s.findBlock(id)
 	if i < 0 {
 		return false
 	}

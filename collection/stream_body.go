@@ -66,7 +66,7 @@ func (s *Stream) connect() {
 // forget makes the stream an empty one, except for its list. It keeps the memory.
 func (s *Stream) forget() {
 	s.StreamPast, s.length, s.blocks.n = StreamPast{}, 0, 0
-	s.changed, s.advanced = false, false
+	s.changed, s.advanced, s.list.elements.labeled = false, false, false
 	s.maxEntries, s.maxBytes = maxBlockEntries, maxBlockBytes
 	s.tail.open, s.cursor.valid = false, false
 	if cap(s.tail.added) > maxSpare {
@@ -89,7 +89,7 @@ func (s *Stream) Indexed() bool { return len(s.list.trees) > 1 }
 
 // Advance allows the stream to store its groups in a layout that version 0.2.0 cannot read. In that layout the cost of a
 // command does not depend on the number of groups and consumers. Call it after the stream was opened.
-func (s *Stream) Advance() { s.advanced = true }
+func (s *Stream) Advance() { s.advanced, s.list.elements.labeled = true, true }
 
 // maxConverted bounds the size of the indexes of a stream whose layout changes, in bytes. One command writes all of them,
 // and in a cluster it may write less than 16 MB. A stream that needs more keeps its layout until it needs less.

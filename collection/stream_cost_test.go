@@ -86,6 +86,30 @@ func TestGroupCosts(t *testing.T) {
 	}
 }
 
+// TestEntryCost checks that finding an entry reads one page of each level, although entries came at an uneven rate.
+func TestEntryCost(t *testing.T) {
+	s, _ := OpenStream(nil)
+	s.Advance()
+	const entries = 20_000
+	idOf := func(i uint64) StreamID { return StreamID{Ms: 1 + i/100*(i/100)*(i/100), Seq: i % 100} }
+	for i := range uint64(entries) {
+		s.Add(idOf(i), [][]byte{[]byte("job"), make([]byte, 100)})
+	}
+	store := &countingStore{pageStore: pageStore{}}
+	s.Use(store)
+	body := s.Append(nil)
+	for i := uint64(0); i < entries; i += 97 {
+		store.reads = 0
+		if err := s.Reset(body); err != nil {
+			t.Fatal(err)
+		}
+		s.Use(store)
+		if !s.Has(idOf(i)) || store.reads > 2 {
+			t.Fatalf("entry %d is missing, or has taken %d pages", i, store.reads)
+		}
+	}
+}
+
 // TestConversionIsBounded checks that a stream changes its layout only when few items must move.
 func TestConversionIsBounded(t *testing.T) {
 	old := maxConverted

@@ -11,8 +11,9 @@ type index struct {
 	placed bool // the current place is still valid, so the next search can begin in its leaf
 }
 
-// search returns the offset of the first item of a leaf whose key is not less than key.
-func (p *page) search(key []byte) (off int, found bool) {
+// search returns the offset of the first item of a leaf whose key is not less than key. Unless near is 0, that is probably
+// the item at this offset, or the next one.
+func (p *page) search(key []byte, near int) (off int, found bool) {
 	b := p.b
 	if !p.has(sameLengths) {
 		for off = pageHead; off < len(b); {
@@ -26,8 +27,15 @@ func (p *page) search(key []byte) (off int, found bool) {
 	}
 	k, size := int(b[3]), int(b[3])+int(b[4])
 	low, high := 0, p.len()
-	for low < high {
+	guess, guesses := 0, 0
+	if near > 0 && size > 0 {
+		guess, guesses = (near-pageHead)/size, 2
+	}
+	for ; low < high; guess, guesses = guess+1, guesses-1 {
 		i := (low + high) / 2
+		if guesses > 0 && low <= guess && guess < high {
+			i = guess
+		}
 		off = pageHead + i*size
 		switch bytes.Compare(b[off:off+k], key) {
 		case 0:
@@ -45,7 +53,7 @@ func (p *page) search(key []byte) (off int, found bool) {
 func (x *index) locate(key []byte) (found bool) {
 	at := &x.at
 	if x.placed {
-		at.off, found = at.leaf.search(key)
+		at.off, found = at.leaf.search(key, at.off)
 		if found || at.off > pageHead && at.off < len(at.leaf.b) {
 			return found
 		}
@@ -55,7 +63,7 @@ func (x *index) locate(key []byte) (found bool) {
 	x.down(at, func(p *page) int {
 		return p.childFor(func(separator []byte) bool { return bytes.Compare(separator, key) > 0 })
 	})
-	at.off, found = at.leaf.search(key)
+	at.off, found = at.leaf.search(key, 0)
 	x.placed = len(at.path) > 0
 	return found
 }

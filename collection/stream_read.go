@@ -28,7 +28,7 @@ func (s *Stream) seek(id StreamID) bool {
 	if s.blocks.n == 0 {
 		return false
 	}
-	i := max(s.blocks.find(id), 0)
+	i := max(s.findBlock(id), 0)
 	*c = cursor{valid: true, index: i, block: parseBlock(s.blocks.at(i)), sought: id}
 	c.block.skipTo(id)
 	return true
@@ -113,7 +113,7 @@ func (s *Stream) Back(from, to StreamID) iter.Seq2[StreamID, [][]byte] {
 		var fields [][]byte
 		s.settleTail()
 		start := s.blocks.start()
-		for i, encoded := range s.list.Back(start + s.blocks.find(to)) {
+		for i, encoded := range s.list.Back(start + s.findBlock(to)) {
 			if i < start {
 				return
 			}

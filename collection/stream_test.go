@@ -88,7 +88,12 @@ func (m *streamModel) trim() {
 	m.entries = m.entries[deleted:]
 }
 
-func (m *streamModel) reopen() { m.s = reopenStream(m.t, m.s, m.store) }
+func (m *streamModel) reopen() {
+	m.s = reopenStream(m.t, m.s, m.store)
+	if rapid.Bool().Draw(m.t, "advanced") {
+		m.s.Advance()
+	}
+}
 
 // reopenStream resets a stream to its body.
 func reopenStream(t *rapid.T, s *Stream, store pageStore) *Stream {

@@ -11,7 +11,7 @@ import (
 //
 // The separator of an item says where it belongs. Separators are compared as bytes:
 //
-//	byPosition  all are empty: only the position counts
+//	byPosition  only the position counts. They are empty, or labels: see stream_labels.go
 //	byHash      the hash of the key. The items of a leaf are in no order, so a small hash or set
 //	            keeps the order of insertion
 //	byScore     the score, then the key
@@ -24,6 +24,7 @@ type tree struct {
 	n     int64 // number of items
 	at    place // where insert, replace and remove work
 
+	labeled  bool // new separators are labels
 	expected expected
 }
 

@@ -194,7 +194,7 @@ func (t *tree) separator(flags byte, a, b *item) (s []byte, ok bool) {
 	case t.order == byScore:
 		return scoreBetween(a, b), true
 	}
-	return nil, true
+	return t.labelFor(b.key), true
 }
 
 // shrink removes the current leaf if it is empty, or merges it with a neighbour if both are small.
