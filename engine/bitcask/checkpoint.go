@@ -144,7 +144,7 @@ func (w *writeBack) write(t *engine.Txn, keep bool) {
 		return
 	}
 	state := residence{flags: r[0] & used, ticket: r.ticket()}
-	t.New[0], w.head = state.change(w.head[:0], loc, &engine.Change{Meta: old.Meta, Body: en.body})
+	w.head = state.change(&t.New[0], w.head[:0], loc, &engine.Change{Meta: old.Meta, Body: en.body})
 }
 
 // The file REPLAY has the number of the first segment whose edits may be needed. A lower number does no harm.

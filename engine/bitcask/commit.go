@@ -63,8 +63,8 @@ func (o *op) index(u *update, s *segment, old *engine.Entry, to *engine.Change) 
 	size := len(ch.Head) + len(ch.Body)
 	if u.entry < 0 {
 		state := residence{flags: used | dirty, ticket: e.hot.enter(k, r), check: u.check + 1, pos: o.t.Pos}
-		e.edited(s, k, old.Value, size)
-		*to, o.heads = state.change(o.heads, loc, ch)
+		e.edited(s, k, loc, r, size)
+		o.heads = state.change(to, o.heads, loc, ch)
 		return
 	}
 	if old.Found {
@@ -87,7 +87,7 @@ func (o *op) index(u *update, s *segment, old *engine.Entry, to *engine.Change) 
 	if r.is() {
 		state.flags = used
 	}
-	*to, o.heads = state.change(o.heads, loc, ch)
+	o.heads = state.change(to, o.heads, loc, ch)
 }
 
 // collect converts the changes to entries, and returns their size. If one is too large, it returns
@@ -193,8 +193,7 @@ func (e *Engine) removeLive(k *engine.Key, encoded []byte) {
 }
 
 // edited counts an edit in a segment, after which a value of the index has a size.
-func (e *Engine) edited(s *segment, k *engine.Key, encoded []byte, size int) {
-	loc, r := splitLocation(encoded)
+func (e *Engine) edited(s *segment, k *engine.Key, loc location, r resident, size int) {
 	if n := int64(size) - r.size(loc); n != 0 {
 		e.ledger.live.Add(n)
 	}

@@ -148,5 +148,5 @@ func (a *admission) Decide(t *engine.Txn) {
 		return
 	}
 	s := residence{ticket: a.e.hot.enter(&a.next.key, nil)}
-	t.New[0], a.head = s.change(a.head[:0], loc, &engine.Change{Meta: t.Old[0].Meta, Body: a.next.value})
+	a.head = s.change(&t.New[0], a.head[:0], loc, &engine.Change{Meta: t.Old[0].Meta, Body: a.next.value})
 }

@@ -12,15 +12,35 @@ import (
 // transaction has to start again, because slots are locked now. After maxAttempts the value is read all
 // the same. So the number of attempts does not grow with the number of entries.
 func (o *op) Entry(t *engine.Txn, k engine.Key, change bool) (e engine.Entry, ok bool) {
-	var old engine.Entry
 	if !change {
-		old, ok = o.inner.Peek(k)
-	} else if i, added := o.inner.More(k); added {
-		old, ok = o.inner.Old[i], true
+		e, ok = o.inner.Peek(k)
+		ok = ok && o.resolve(t, &k, &e)
+		return e, ok
+	}
+	o.addReferred()
+	i, ok := o.inner.More(k)
+	if !ok {
+		return e, false
+	}
+	e, o.values = o.inner.Old[i], append(o.values, fetched{})
+	ok = o.resolve(t, &k, &e)
+	return e, ok
+}
+
+// ValueAt implements engine.Refers. Only the entries of resident values have a Ref.
+func (o *op) ValueAt(slot uint16, ref uint32) []byte {
+	_, r := splitLocation(o.e.index.ValueAt(slot, ref))
+	return r.value()
+}
+
+// addReferred gives the index's transaction the keys that the step has added by their Ref.
+func (o *op) addReferred() {
+	for i := len(o.inner.Keys); i < len(o.t.Keys); i++ {
+		k, ref := o.t.Keys[i], o.t.Old[i].Ref // a copy, because both transactions may have their keys in the same memory
+		o.inner.Add(&k, ref)
+		o.inner.Old[i].Meta = o.e.index.MetaAt(k.Slot, ref)
 		o.values = append(o.values, fetched{})
 	}
-	ok = ok && o.resolve(t, &k, &old)
-	return old, ok
 }
 
 // Entries implements engine.ReadsAll, so that the index can wait for the memory of several entries at once.
@@ -46,11 +66,11 @@ func (o *op) resolve(t *engine.Txn, k *engine.Key, e *engine.Entry) bool {
 	}
 	loc, r := splitLocation(e.Value)
 	s := o.dependOn(k, loc, r)
-	e.Ref, e.Value = 0, nil
 	if r.is() && t.Mode != engine.MetaOnly {
 		t.Err, e.Value = r.err(k), r.use()
 		return t.Err == nil
 	}
+	e.Ref, e.Value = 0, nil
 	if t.Mode == engine.MetaOnly || loc.value == 0 {
 		return true
 	}

@@ -113,8 +113,8 @@ func (p *replayer) Decide(t *engine.Txn) {
 	}
 	state.ticket = e.hot.enter(k, r)
 	p.seg.pinned.Store(true)
-	e.edited(p.seg, k, old.Value, len(ch.Body))
-	t.New[0], p.head = state.change(p.head[:0], loc, &ch)
+	e.edited(p.seg, k, loc, r, len(ch.Body))
+	p.head = state.change(&t.New[0], p.head[:0], loc, &ch)
 }
 
 // edited returns the value after the edit.

@@ -79,8 +79,8 @@ func (r resident) err(k *engine.Key) error {
 	return nil
 }
 
-// change returns the change of the index that makes the value of ch resident. Its Head is appended to b.
-func (s *residence) change(b []byte, l location, ch *engine.Change) (engine.Change, []byte) {
+// change sets the empty change of the index that makes the value of ch resident. It appends its Head to b.
+func (s *residence) change(to *engine.Change, b []byte, l location, ch *engine.Change) []byte {
 	from := len(b)
 	b = append(appendLocation(b, l), s.flags)
 	b = binary.LittleEndian.AppendUint32(b, s.ticket)
@@ -89,7 +89,10 @@ func (s *residence) change(b []byte, l location, ch *engine.Change) (engine.Chan
 		b = binary.LittleEndian.AppendUint64(b, uint64(s.pos))
 	}
 	b = append(b, ch.Head...)
-	return engine.Change{Action: engine.Put, Varies: true, Cached: true, Meta: ch.Meta, Use: ch.Use, Head: b[from:], Body: ch.Body}, b
+	to.Action, to.Varies, to.Cached = engine.Put, true, true // setting the fields is faster than copying a literal
+	to.Meta, to.Use = ch.Meta, ch.Use
+	to.Head, to.Body = b[from:], ch.Body
+	return b
 }
 
 // dirtySize returns the number of bytes that writing a value back takes, or 0 if it is not dirty.

@@ -219,6 +219,7 @@ func (o *op) Decide(x *engine.Txn) {
 	again := o.t.Again()
 	o.decided = !again || o.t.Err != nil
 	if !again && o.t.Mode != engine.Read {
+		o.addReferred()
 		o.commit(x)
 	}
 	for i := 0; i < own && o.decided; i++ {

@@ -139,7 +139,7 @@ func (p plan) against(old []byte) engine.Change {
 }
 
 // txn executes a transaction on both, and compares the old entries. The transaction begins with the first
-// own keys, and adds the other ones by More. It also reads some keys by Peek.
+// own keys, and adds the other ones by More or Add. It also reads some keys by Peek.
 func (m *machine) txn(rt *rapid.T, mode engine.Mode, keys []engine.Key, own int, peeked []engine.Key, plans []plan) {
 	want := make([]Record, len(keys))
 	for i, k := range keys {
@@ -149,11 +149,18 @@ func (m *machine) txn(rt *rapid.T, mode engine.Mode, keys []engine.Key, own int,
 	pos, err := Do(m.engine, mode, keys[:own:own], func(t *engine.Txn) {
 		fault = ""
 		for i, k := range keys[own:] {
-			if n, ok := t.More(k); !ok {
+			var known engine.Entry
+			if k.Hash%2 == 0 && mode == engine.Write {
+				known, _ = t.Peek(k)
+			}
+			if n, ok := t.Add(&k, known.Ref); !ok {
 				return
 			} else if n != own+i {
 				fault = fmt.Sprintf("key %d has the index %d", own+i, n)
 				return
+			}
+			if known.Found { // Add may leave it out
+				t.Old[own+i].Meta = known.Meta
 			}
 		}
 		for _, k := range peeked {

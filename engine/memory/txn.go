@@ -149,6 +149,11 @@ func (e *Engine) ValueAt(slot uint16, at uint32) []byte {
 	return e.shards[shardOf(slot)].heap.entry(ref(at)).value()
 }
 
+// MetaAt is ValueAt for the meta.
+func (e *Engine) MetaAt(slot uint16, at uint32) engine.Meta {
+	return *e.shards[shardOf(slot)].heap.entry(ref(at)).meta()
+}
+
 // take locks more shards for a transaction. It never waits for a lock, because the transaction holds others.
 func (e *Engine) take(t *engine.Txn, set uint64) bool {
 	l := &t.Locks
