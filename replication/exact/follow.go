@@ -18,6 +18,9 @@ import (
 type delivery struct {
 	l       *Log
 	items   []item
+	runs    []*item         // the first item of each
+	last    [256]uint16     // by the lowest byte of a slot, the index of its last item so far; any number if it has none
+	later   [][]byte        // memory for Sent.Later
 	group   []*replica.Sent // of items that have acquired their slots, and will be stored together
 	left    atomic.Int32
 	answer  func([]byte, error)
@@ -27,18 +30,29 @@ type delivery struct {
 
 var deliveries sync.Pool // of *delivery
 
-// item is one request of a delivery.
+// Bounds of a run, unless it has only one request.
+const (
+	runRequests = 128
+	runBytes    = 32 << 10
+)
+
+// item is one request of a delivery. Writes and confirmations that follow each other in a term form a run. A run
+// acquires its slot once, is stored as one write, and has one answer for all its requests.
 type item struct {
-	d       *delivery
-	s       *slot
 	request slotlog.Request
-	sent    replica.Sent
-	answer  slotlog.Answer
-	pos     engine.Position
+	next    *item // in its run
+	first   *item // of its run
+
+	// These are only used in the first item of a run.
+	d               *delivery
+	s               *slot
+	requests, bytes int
+	answer          slotlog.Answer
+	sent            replica.Sent
+	pos             engine.Position
 }
 
-// follow carries out requests, each of which acquires its slot. It answers when all of them are durable. They all fail
-// unless readable is set.
+// follow carries out requests. It answers when all of them are durable. They all fail unless readable is set.
 func (l *Log) follow(r *slotlog.Reader, readable bool, answer func([]byte, error)) {
 	d, _ := deliveries.Get().(*delivery)
 	if d == nil {
@@ -57,32 +71,62 @@ func (l *Log) follow(r *slotlog.Reader, readable bool, answer func([]byte, error
 		d.reply(err)
 		return
 	}
-	d.left.Store(int32(len(d.items)) + 1)
+	d.findRuns()
+	d.left.Store(int32(len(d.runs)) + 1)
 	if l.usable() && readable {
 		l.o.Store.Clock().Observe(latest)
-		for some := range slices.Chunk(d.items, prefetch.Items) {
+		for some := range slices.Chunk(d.runs, prefetch.Items) {
 			d.start(some)
 		}
 	} else {
-		for i := range d.items {
-			d.items[i].answer.Status = slotlog.Failed
-			d.itemDone()
+		for _, x := range d.runs {
+			x.answer.Status = slotlog.Failed
+			d.runDone()
 		}
 	}
-	d.itemDone()
+	d.runDone()
 }
 
-// start starts a few items. Those that acquire their slots at once are stored in one transaction, which waits for the
+// findRuns divides the items into runs.
+func (d *delivery) findRuns() {
+	for i := range d.items {
+		x := &d.items[i]
+		last := &d.last[uint8(x.request.Slot)]
+		if int(*last) < i && d.items[*last].precedes(&x.request) {
+			d.items[*last].next, x.first = x, d.items[*last].first
+		} else {
+			d.runs, x.first = append(d.runs, x), x
+		}
+		x.first.requests++
+		x.first.bytes += len(x.request.Body)
+		*last = uint16(i)
+	}
+	for _, x := range d.runs {
+		from := len(d.later)
+		for y := x.next; y != nil; y = y.next {
+			if y.request.Kind == slotlog.Append {
+				d.later = append(d.later, y.request.Body)
+			}
+		}
+		x.sent.Later = d.later[from:]
+	}
+}
+
+// precedes reports whether a request can follow the item in its run.
+func (x *item) precedes(r *slotlog.Request) bool {
+	return r.Continues(&x.request) && x.first.requests < runRequests && x.first.bytes+len(r.Body) <= runBytes
+}
+
+// start starts a few runs. Those that acquire their slots at once are stored in one transaction, which waits for the
 // memory of all their entries together.
-func (d *delivery) start(items []item) {
+func (d *delivery) start(items []*item) {
 	var slots [prefetch.Items]prefetch.Lines
 	for i := range items {
 		items[i].s = d.l.slot(items[i].request.Slot)
 		slots[i] = prefetch.Of(items[i].s)
 	}
 	prefetch.ForWriting(slots[:len(items)])
-	for i := range items {
-		x := &items[i]
+	for _, x := range items {
 		x.s.mu.Lock()
 		if x.s.free() {
 			x.s.acquired = true
@@ -107,13 +151,13 @@ func (d *delivery) store() {
 	}
 }
 
-func (d *delivery) itemDone() {
+func (d *delivery) runDone() {
 	if d.left.Add(-1) > 0 {
 		return
 	}
 	var pos engine.Position
-	for i := range d.items {
-		pos = max(pos, d.items[i].pos)
+	for _, x := range d.runs {
+		pos = max(pos, x.pos)
 	}
 	d.l.commit(pos, d.durable)
 }
@@ -125,11 +169,14 @@ func (d *delivery) reply(err error) {
 	} else {
 		d.out = append(d.out[:0], kindRequests, version)
 		for i := range d.items {
-			d.out = d.items[i].answer.Append(d.out)
+			d.out = d.items[i].first.answer.Append(d.out)
 		}
 		d.answer(d.out, nil)
 	}
 	clear(d.items)
+	clear(d.runs)
+	clear(d.later)
+	d.runs, d.later = d.runs[:0], d.later[:0]
 	if cap(d.out) <= parcelBytes {
 		d.l, d.answer = nil, nil
 		deliveries.Put(d)
@@ -144,7 +191,7 @@ func (x *item) begin() {
 	}
 }
 
-// judge begins to carry out the request. It returns true if the caller must store x.sent. The caller must have acquired
+// judge begins to carry out the run, by the verdict on its first request. It returns true if the caller must store x.sent. The caller must have acquired
 // the slot, and hold mu, which judge releases.
 func (x *item) judge() (stores bool) {
 	s, r, l := x.s, &x.request, x.s.l
@@ -164,11 +211,14 @@ func (x *item) judge() (stores bool) {
 	if status != slotlog.Refused && status != slotlog.Failed && s.lead != nil {
 		s.lead.ended = true
 	}
-	to := from.After(r, s.asked)
+	to := from
+	for y := x; y != nil; y = y.next {
+		to = to.After(&y.request, s.asked)
+	}
 	s.mu.Unlock()
 	x.answer.Status = status
 	switch {
-	case status != slotlog.Accepted, r.Kind == slotlog.Confirm, r.Kind == slotlog.Begin:
+	case status != slotlog.Accepted, r.Kind == slotlog.Confirm && !x.appends(), r.Kind == slotlog.Begin:
 		x.end()
 	case r.Kind == slotlog.Compare:
 		l.goTask(func(t task.Tasks) {
@@ -179,7 +229,9 @@ func (x *item) judge() (stores bool) {
 	default:
 		w := &x.sent
 		w.Slot = s.n
-		w.Changes = r.Body
+		if r.Kind != slotlog.Confirm {
+			w.Changes = r.Body
+		}
 		w.From = from
 		w.To = to
 		w.Done = x
@@ -190,6 +242,9 @@ func (x *item) judge() (stores bool) {
 	}
 	return false
 }
+
+// appends reports whether the run has a write of the log.
+func (x *item) appends() bool { return x.request.Kind == slotlog.Append || len(x.sent.Later) > 0 }
 
 // replace is the task that stores a piece of a copy.
 func (x *item) replace(t task.Tasks) {
@@ -221,19 +276,19 @@ func (x *item) Applied(a replica.Applied) {
 		x.answer.Status = slotlog.Failed
 	}
 	x.pos = a.Pos
-	x.answer.Covered = a.Covered && x.request.Kind == slotlog.Append
+	x.answer.Covered = a.Covered && x.appends()
 	if x.answer.Covered {
 		x.answer.Current = x.s.l.o.Store.Status().Current()
 	}
 	x.end()
 }
 
-// end takes the state that follows from the request, and releases the slot.
+// end takes the state that follows from the run, and releases the slot.
 func (x *item) end() {
 	s, r := x.s, &x.request
 	s.mu.Lock()
-	if x.answer.Status == slotlog.Accepted {
-		s.accept(r)
+	for y := x; y != nil && x.answer.Status == slotlog.Accepted; y = y.next {
+		s.accept(&y.request)
 	}
 	x.answer.Tell(r, s.stateNow())
 	if r.Kind == slotlog.Promise {
@@ -243,7 +298,7 @@ func (x *item) end() {
 	s.pos = max(s.pos, x.pos)
 	x.pos, s.acquired = s.pos, false
 	s.drive()
-	x.d.itemDone()
+	x.d.runDone()
 }
 
 // accept changes the state after a request. The caller must hold mu.

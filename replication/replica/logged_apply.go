@@ -1,9 +1,7 @@
 package replica
 
 import (
-	"bytes"
 	"errors"
-	"slices"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -28,6 +26,7 @@ type Applier interface{ Applied(Applied) }
 type Sent struct {
 	Slot     uint16
 	Changes  []byte
+	Later    [][]byte // the changes of the slot's next writes, which count as parts of this one
 	From, To slotlog.State
 	Done     Applier
 }
@@ -86,33 +85,44 @@ type applier struct {
 	l       *Logged
 	eng     engine.Txn
 	writes  []appliedWrite
-	changes []slotlog.Change // of all writes
-	sent    int              // their bytes
-	size    int              // the bytes of their new values
+	changes []keyedChange // of all writes
+	sent    int           // their bytes
+	size    int           // the bytes of their new values
 
-	values  []byte  // memory for edited values
-	tallies []tally // of the changes that count, in their order
+	values  [][]byte // memory for the edited value of each key
+	spare   []byte   // memory for the next one
+	kept    int      // the capacity of all that memory
+	tallies []tally  // of the entries that count, in their order
 	rests   []rest
 	now     int64 // 0 until it is needed
 }
 
-// appliedWrite is one write of a transaction. Its keys are those of its changes, and perhaps the version and the
-// promise.
+// keyedChange is a change, and the index of its key in the transaction.
+type keyedChange struct {
+	slotlog.Change
+	key int
+}
+
+// appliedWrite is one write of a transaction. Its keys are those of the entries that it changes, and perhaps the version
+// and the promise.
 type appliedWrite struct {
 	*Sent
 	key, keys       int // the index of its first key, and their number
 	change, changes int // likewise
+	entries         int // the number of its keys without the version and the promise
 	malformed       bool
-	moving          bool // a change so far is a moving claim
+	compared        bool // a change so far is a moving claim or a notice
 	result          Applied
 }
 
 // add adds a write to the transaction. It returns false if the write needs another one.
 func (a *applier) add(w *Sent) bool {
 	key, change := len(a.eng.Keys), len(a.changes)
-	mode, size, err := a.read(w)
+	n, err := a.read(w)
+	entries := len(a.eng.Keys) - key
+	a.addState(w)
 	// Values that nobody needs must not be read from a disk.
-	fits := key == 0 || len(a.eng.Keys) <= applyKeys && a.size+size <= applyBytes && (mode == a.eng.Mode || !a.l.KeepsStates())
+	fits := key == 0 || len(a.eng.Keys) <= applyKeys && a.size+n.size <= applyBytes && (n.mode == a.eng.Mode || !a.l.KeepsStates())
 	if err != nil || !fits {
 		clear(a.eng.Keys[key:])
 		clear(a.changes[change:])
@@ -121,8 +131,8 @@ func (a *applier) add(w *Sent) bool {
 			return false
 		}
 	} else {
-		a.sent, a.size = a.sent+len(w.Changes), a.size+size
-		if mode == Write {
+		a.sent, a.size = a.sent+n.sent, a.size+n.size
+		if n.mode == Write {
 			a.eng.Mode = Write
 		}
 	}
@@ -132,41 +142,79 @@ func (a *applier) add(w *Sent) bool {
 	p.Sent = w
 	p.key = key
 	p.change = change
+	p.entries = entries
 	p.result.Err = err
 	p.malformed = err != nil
 	p.keys, p.changes = len(a.eng.Keys)-key, len(a.changes)-change
 	return true
 }
 
-// read decodes the changes of a write, and adds their keys. It returns the mode that they need, and the bytes of their
-// new values.
-func (a *applier) read(w *Sent) (mode engine.Mode, size int, _ error) {
-	r, mode := slotlog.NewReader(w.Changes), MetaOnly
+// needs is what some changes need of a transaction.
+type needs struct {
+	mode       engine.Mode
+	sent, size int // see applier
+}
+
+// read decodes the changes of a write, and adds their keys.
+func (a *applier) read(w *Sent) (needs, error) {
+	first, n := len(a.eng.Keys), needs{mode: MetaOnly}
+	err := a.readChanges(w.Slot, w.Changes, first, &n)
+	for i := 0; i < len(w.Later) && err == nil; i++ {
+		err = a.readChanges(w.Slot, w.Later[i], first, &n)
+	}
+	return n, err
+}
+
+// readChanges is read for a list of changes, which have distinct keys. Those of earlier lists begin at the index first.
+func (a *applier) readChanges(slot uint16, changes []byte, first int, n *needs) error {
+	r, earlier := slotlog.NewReader(changes), a.eng.Keys[first:]
+	n.sent += len(changes)
 	for r.More() {
-		a.changes, a.eng.Keys = append(a.changes, slotlog.Change{}), append(a.eng.Keys, engine.Key{})
-		c, k := &a.changes[len(a.changes)-1], &a.eng.Keys[len(a.eng.Keys)-1]
-		r.Change(c)
-		if !inLogOf(w.Slot, c.Space) {
-			return mode, 0, slotlog.ErrFormat
+		a.changes = append(a.changes, keyedChange{})
+		c := &a.changes[len(a.changes)-1]
+		r.Change(&c.Change)
+		if !inLogOf(slot, c.Space) {
+			return slotlog.ErrFormat
 		}
 		if c.Edits() || c.Space == claimSpace && isMoving(c.Meta) { // a moving claim is compared with the plain record
-			mode = Write
+			n.mode = Write
 		}
-		k.Slot = w.Slot
+		c.key, a.eng.Keys = len(a.eng.Keys), append(a.eng.Keys, engine.Key{})
+		k := &a.eng.Keys[c.key]
+		k.Slot = slot
 		k.Space = c.Space
 		k.Hash = engine.Hash(c.Name)
 		k.Name = c.Name
-		size += c.Size()
+		if i := indexOf(earlier, k); i >= 0 {
+			k.Name = nil
+			c.key, a.eng.Keys = first+i, a.eng.Keys[:c.key]
+		} else {
+			n.size += c.Size()
+		}
 	}
+	return r.End()
+}
+
+// indexOf returns the index of a key, or -1.
+func indexOf(keys []engine.Key, k *engine.Key) int {
+	for i := range keys {
+		if keys[i].Is(k) {
+			return i
+		}
+	}
+	return -1
+}
+
+// addState adds the keys of the state that follows from a write.
+func (a *applier) addState(w *Sent) {
 	if !a.l.KeepsStates() {
-		return mode, size, r.End()
+		return
 	}
 	a.eng.Keys = append(a.eng.Keys, versionKey(w.Slot))
 	// A promise that follows from the version needs no entry. From may be incomplete in memory only.
 	if w.From.Incomplete || w.To.Incomplete || w.To.Promised != w.To.Version.Term || w.To.Promised == 0 {
 		a.eng.Keys = append(a.eng.Keys, promiseKey(w.Slot))
 	}
-	return mode, size, r.End()
 }
 
 // inLogOf reports whether a space is one of Spaces(slot).
@@ -180,7 +228,7 @@ func inLogOf(slot uint16, space uint8) bool {
 
 // Decide implements engine.Step.
 func (a *applier) Decide(e *engine.Txn) {
-	a.values, a.rests = a.values[:0], a.rests[:0]
+	a.rests = a.rests[:0]
 	for i := range a.writes {
 		p, rests := &a.writes[i], len(a.rests)
 		switch {
@@ -194,7 +242,7 @@ func (a *applier) Decide(e *engine.Txn) {
 		}
 	}
 	for p := range a.stored {
-		for i := p.key; i < p.key+p.changes; i++ {
+		for i := p.key; i < p.key+p.entries; i++ {
 			a.count(&e.Keys[i], &e.Old[i], &e.New[i])
 		}
 	}
@@ -211,13 +259,13 @@ func (a *applier) stored(yield func(*appliedWrite) bool) {
 
 // decide decides on one write. It returns false if the write has failed, or if Decide must be called again.
 func (a *applier) decide(e *engine.Txn, p *appliedWrite) (ok bool) {
-	p.result, p.moving = Applied{}, false
+	p.result, p.compared = Applied{}, false
 	for i := range p.changes {
-		if !a.change(e, p, &a.changes[p.change+i], p.key+i) {
+		if !a.change(e, p, &a.changes[p.change+i]) {
 			return false
 		}
 	}
-	if to := e.New[p.key+p.changes : p.key+p.keys]; len(to) > 0 {
+	if to := e.New[p.key+p.entries : p.key+p.keys]; len(to) > 0 {
 		state := []engine.Change{
 			pair(uint64(p.To.Version.Term), p.To.Version.N), pair(uint64(p.To.Promised), uint64(one(p.To.Incomplete))),
 		}
@@ -229,24 +277,32 @@ func (a *applier) decide(e *engine.Txn, p *appliedWrite) (ok bool) {
 	return true
 }
 
-// change is decide for the change of key i.
-func (a *applier) change(e *engine.Txn, p *appliedWrite, c *slotlog.Change, i int) (ok bool) {
-	to := &e.New[i]
+// change is decide for one change.
+func (a *applier) change(e *engine.Txn, p *appliedWrite, c *keyedChange) (ok bool) {
+	k, to := &e.Keys[c.key], &e.New[c.key]
+	old, again := e.Old[c.key].Value, to.Action != engine.Keep
+	if again {
+		old = to.Body
+	}
 	if c.Removes {
-		to.Action = engine.Delete
+		if again && isKeys(c.Space) { // count cannot see that the key has existed meanwhile
+			a.l.store.versionOfMissing(k).Add(1)
+		}
+		*to = engine.Change{Action: engine.Delete}
 		return true
 	}
-	to.Action, to.Meta = engine.Put, c.Meta
+	to.Action, to.Meta, to.Diff = engine.Put, c.Meta, nil
 	to.Varies = c.Space == pageSpace || isKeys(c.Space) && (typeOf(&to.Meta) != record.String || hasPages(&to.Meta))
-	to.Diff = c.Hunks()
-	to.Body, a.values, ok = c.Value(e.Old[i].Value, a.values)
+	if !again {
+		to.Diff = c.Hunks()
+	}
+	to.Body, ok = a.value(c, old)
 	if !ok {
 		p.result.Err = ErrDiffers
 		return false
 	}
 	if isNotice(c.Space, c.Name) {
-		p.result.Covered, ok = lacksAll(e, p.Slot, to.Body)
-		return ok
+		return p.compare(lacksAll(e, p.Slot, to.Body))
 	}
 	if c.Space != claimSpace {
 		return true
@@ -257,13 +313,34 @@ func (a *applier) change(e *engine.Txn, p *appliedWrite, c *slotlog.Change, i in
 		p.result.Err = err
 		return false
 	case claim.Moving:
-		covered, ok := covers(e, e.Keys[i], &claim)
-		p.result.Covered, p.moving = covered && (p.result.Covered || !p.moving), true
-		return ok
-	case !claim.Rest.IsZero() && a.l.trusts(c.Meta, a.l.store.clock.Milli()): // an old record could undo a reaping
-		a.rests = append(a.rests, restOf(e.Keys[i], claim.Rest))
+		return p.compare(covers(e, *k, &claim))
+	case claim.Rest.IsZero() || !a.l.trusts(c.Meta, a.l.store.clock.Milli()): // an old record could undo a reaping
+	case again:
+		a.rests = addRest(a.rests, restOf(*k, claim.Rest))
+	default:
+		a.rests = append(a.rests, restOf(*k, claim.Rest))
 	}
 	return true
+}
+
+// compare notes whether a change covers its plain records, and returns ok.
+func (p *appliedWrite) compare(covered, ok bool) bool {
+	p.result.Covered, p.compared = covered && (p.result.Covered || !p.compared), true
+	return ok
+}
+
+// value returns the value that a change makes of the old one. It stays valid until the next change of its key.
+func (a *applier) value(c *keyedChange, old []byte) (value []byte, ok bool) {
+	value, used, ok := c.Value(old, a.spare[:0])
+	if !c.Edits() {
+		return value, ok
+	}
+	for len(a.values) <= c.key {
+		a.values = append(a.values, nil)
+	}
+	a.kept += cap(used) - cap(a.spare)
+	a.spare, a.values[c.key] = a.values[c.key], used
+	return value, ok
 }
 
 // covers reports whether a claim has seen all writes of the plain record of its key.
@@ -326,7 +403,7 @@ func (a *applier) failed(e *engine.Txn) {
 		a.l.uncount(e)
 	}
 	for p := range a.stored {
-		for i := p.key; i < p.key+p.changes && len(tallies) > 0; i, tallies = i+1, tallies[1:] {
+		for i := p.key; i < p.key+p.entries && len(tallies) > 0; i, tallies = i+1, tallies[1:] {
 			a.l.store.uncount(&e.Keys[i], &tallies[0])
 		}
 	}
@@ -348,7 +425,7 @@ func (a *applier) report() {
 	}
 	var changes []Change
 	for p := range a.stored {
-		for _, k := range a.eng.Keys[p.key : p.key+p.changes] {
+		for _, k := range a.eng.Keys[p.key : p.key+p.entries] {
 			if isKeys(k.Space) {
 				changes = append(changes, Change{Name: k.Name})
 			}
@@ -364,7 +441,7 @@ func (a *applier) end() {
 	for i := range a.writes {
 		a.writes[i].Done.Applied(a.writes[i].result)
 	}
-	if cap(a.changes) <= keepKeys && cap(a.values) <= keepEdited {
+	if cap(a.changes) <= keepKeys && a.kept <= keepEdited {
 		clear(a.writes)
 		clear(a.changes)
 		clear(a.rests)
@@ -373,83 +450,4 @@ func (a *applier) end() {
 		clear(a.eng.New)
 		a.l.appliers.Put(a)
 	}
-}
-
-// rest is what a settled claim leaves of a plain record.
-type rest struct {
-	key    engine.Key
-	record record.Versioned
-}
-
-// restOf returns a rest in memory of its own.
-func restOf(k engine.Key, w record.Versioned) rest {
-	k.Space, k.Name = 0, bytes.Clone(k.Name)
-	return rest{k, clone(w)}
-}
-
-func clone(w record.Versioned) record.Versioned {
-	w.Vector, w.Values = slices.Clone(w.Vector), slices.Clone(w.Values)
-	for i := range w.Values {
-		w.Values[i].Value = bytes.Clone(w.Values[i].Value)
-	}
-	return w
-}
-
-// plainRun is a transaction on plain records whose step is two functions. It is reused.
-type plainRun struct {
-	l       *Logged
-	records Records
-	decide  func(*Records)
-	done    func(error)
-}
-
-func (p *plainRun) Decide(r *Records) { p.decide(r) }
-
-func (p *plainRun) Done(r *Records) {
-	done, err := p.done, r.Err()
-	r.Trim()
-	p.decide, p.done = nil, nil
-	p.l.plainRuns.Put(p)
-	done(err)
-}
-
-// records runs a transaction on plain records. Its changes are not reported.
-func (l *Logged) records(mode engine.Mode, keys []engine.Key, decide func(*Records), done func(error)) {
-	p, _ := l.plainRuns.Get().(*plainRun)
-	if p == nil {
-		p = &plainRun{l: l}
-	}
-	r := &p.records
-	r.Reset(l.plain, mode, p)
-	p.decide = decide
-	p.done = done
-	r.inside = true
-	r.Origin = unreported
-	for _, k := range keys {
-		r.Key(k)
-	}
-	if l.plain.TryRecords(r) {
-		p.Done(r)
-	} else {
-		l.plain.StartRecords(r, p)
-	}
-}
-
-// merge merges rests into the plain records. If that fails, repair brings them from the other owners.
-func (l *Logged) merge(rests []rest, done func()) {
-	keys := make([]engine.Key, len(rests))
-	for i := range rests {
-		keys[i] = rests[i].key
-	}
-	l.records(Write, keys, func(r *Records) {
-		for i := range rests {
-			switch old, err := r.Versioned(i); {
-			case err != nil:
-				r.Put(i, &rests[i].record)
-			case !old.Vector.Covers(rests[i].record.Vector):
-				merged := record.Merge(old, &rests[i].record)
-				r.Put(i, &merged)
-			}
-		}
-	}, func(error) { done() })
 }

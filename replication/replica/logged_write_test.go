@@ -168,3 +168,45 @@ func TestNoDifferencesForOlderVersions(t *testing.T) {
 		}
 	}
 }
+
+// TestLaterWrites has a follower store runs of writes that change, remove and create the same entries.
+func TestLaterWrites(t *testing.T) {
+	smallPages(t)
+	for _, advanced := range []bool{false, true} {
+		o, random := openOwners(t, advanced), rand.New(rand.NewPCG(1, 2))
+		for range 60 {
+			var all [][]byte
+			for range 1 + random.IntN(12) {
+				kind, at, part := random.IntN(8), random.IntN(300), randomBytes(1+random.IntN(40))
+				all = append(all, o.lead(fmt.Sprint(random.IntN(3)), func(x *Txn) {
+					switch {
+					case kind == 0 && x.Exists(0):
+						x.Delete(0)
+					case kind == 1:
+						x.Set(0, bytes.Repeat(part, 10), 2e12)
+					default:
+						x.Edit(0, at, part)
+					}
+				}))
+			}
+			var got results
+			o.follower.Apply(&Sent{Slot: KeyIn(1, nil).Slot, Changes: all[0], Later: all[1:], To: o.state, Done: &got})
+			if len(got) != 1 || got[0].Err != nil {
+				t.Fatalf("the follower has the results %v", got)
+			}
+		}
+		o.wantEqual()
+	}
+}
+
+// TestAKeyExistsWithinARun checks that WATCH can notice a key that one write creates and a later one removes.
+func TestAKeyExistsWithinARun(t *testing.T) {
+	o, k := openOwners(t, true), KeyIn(1, []byte("key"))
+	created := o.lead("key", func(x *Txn) { x.Set(0, []byte("v"), 0) })
+	removed := o.lead("key", func(x *Txn) { x.Delete(0) })
+	before := o.follower.store.versionOfMissing(&k).Load()
+	o.follower.Apply(&Sent{Slot: k.Slot, Changes: created, Later: [][]byte{removed}, To: o.state, Done: new(results)})
+	if o.follower.store.versionOfMissing(&k).Load() == before {
+		t.Error("the missing key has its earlier version")
+	}
+}

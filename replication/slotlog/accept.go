@@ -22,11 +22,24 @@ func (s *State) Judge(r *Request, decision uint64) Status {
 		return Refused
 	case r.Kind == Promise && (r.Term == s.Promised || old):
 		return Refused
-	case (r.Kind == Append || r.Kind == Confirm) && (s.Incomplete || s.Version != r.Before):
+	case r.streamed() && (s.Incomplete || s.Version != r.Before):
 		return Behind
 	}
 	return Accepted
 }
+
+// Continues reports whether both requests are writes or confirmations, and an owner that has accepted the previous one
+// would accept r next.
+func (r *Request) Continues(previous *Request) bool {
+	reached := previous.Before
+	if previous.Kind == Append {
+		reached = previous.Version
+	}
+	return r.Slot == previous.Slot && r.Term == previous.Term && r.Before == reached && r.streamed() && previous.streamed()
+}
+
+// streamed reports whether the request is a write or a confirmation.
+func (r *Request) streamed() bool { return r.Kind == Append || r.Kind == Confirm }
 
 // Fresh reports whether an election has begun in an owner's present life. A life is a random number, which changes
 // whenever the owner may have lost data.

@@ -87,7 +87,7 @@ type Answer struct {
 // Tell sets the state of an answer that has its status. A leader knows the state that follows from an accepted write or
 // confirmation, so it is only told whether the owner has lost data.
 func (a *Answer) Tell(r *Request, s State) {
-	if a.Status == Accepted && (r.Kind == Append || r.Kind == Confirm) {
+	if a.Status == Accepted && r.streamed() {
 		s = State{Lost: s.Lost}
 	}
 	a.State = s
