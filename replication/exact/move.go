@@ -3,6 +3,8 @@ package exact
 import (
 	"bytes"
 	"cmp"
+	"errors"
+	"fmt"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -29,6 +31,8 @@ const (
 	leastParked = 512
 )
 
+var errDamaged = fmt.Errorf("%w: a logged value or a claim cannot be read", engine.ErrCorrupt)
+
 // reason describes the job that a move is made for.
 type reason struct {
 	replaced uint64 // see Log.Sync
@@ -52,7 +56,7 @@ func (s *slot) move(l *leadership, j *Job, keys []engine.Key) action {
 			for from := 0; from < len(keys) && err == nil; from += moveKeys {
 				err = l.move(t, keys[from:min(from+moveKeys, len(keys))], needed-from, why)
 			}
-			s.moved(j, err)
+			l.moved(j, err)
 		})
 	})
 }
@@ -79,14 +83,18 @@ func (s *slot) keysAhead(j *Job, keys []engine.Key) (all []engine.Key, needed in
 }
 
 // moved lets the jobs go on after a move for j, which may have ended meanwhile.
-func (s *slot) moved(j *Job, err error) {
+func (l *leadership) moved(j *Job, err error) {
 	var failed queue
+	s := l.s
 	s.mu.Lock()
 	for _, q := range []*queue{&s.own, &s.sent} {
 		switch {
 		case q.head != j || err == nil:
 		case err == errDeposed:
 			j.moves = 0
+		case err == errDamaged && s.lead == l && len(l.followers) > 0 && !j.damaged:
+			j.moves, j.damaged = 0, true
+			s.state.Incomplete, l.ended = true, true // another owner takes the lead, and replaces what is damaged here
 		default:
 			failed.push(q.pop())
 		}
@@ -100,6 +108,9 @@ func (s *slot) moved(j *Job, err error) {
 func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reason) error {
 	log := l.s.l
 	all, err := await(t, func(done func([]replica.Standing, error)) { log.logged.Standings(keys, log.now(), done) })
+	if errors.Is(err, engine.ErrCorrupt) {
+		return errDamaged
+	}
 	if err != nil {
 		return err
 	}
