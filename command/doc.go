@@ -14,29 +14,31 @@
 // which is the coordinator. Either may run it again, and drops the results of the first run then.
 //
 // worker.execute and worker.onKeys try these ways in this order.
-// run_batch_rules.go has the conditions for the four batches.
+// run_batch_rules.go has the conditions for the five batches.
 //
 //  1. Local batch (run_batch_local.go): consecutive simple commands of a pipeline on a standalone node. Those on the
-//     same key are one transaction. A command that fails or must wait runs again by itself, in way 5 or 6.
+//     same key are one transaction. A command that fails or must wait runs again by itself, in way 6 or 7.
 //  2. Cross-client batch (run_batch_crossclient.go): in a cluster, simple commands of different clients that have no
-//     pipeline and arrive in one round of the front end. They go on as in way 3 or 4.
-//  3. Slot batch (run_batch_slot.go): in a cluster, consecutive simple read-modify-writes of a pipeline in one slot. They
+//     pipeline and arrive in one round of the front end. They go on as in way 4 or 5.
+//  3. Series (run_batch_series.go): in a cluster, consecutive exact commands of a pipeline in slots that this node leads.
+//     They run at once, and their replies wait for the other owners.
+//  4. Slot batch (run_batch_slot.go): in a cluster, consecutive simple read-modify-writes of a pipeline in one slot. They
 //     are one write of the slot's log. If one fails, each is decided by itself within that write.
-//  4. Multi-slot batch (run_batch_multislot.go): in a cluster, consecutive simple commands of one kind in any slots of
-//     database 0. They share the messages to other nodes. A command that needs more goes on by itself, as in way 6.
-//  5. At once (worker.onKeys): on a standalone node, in the connection's turn. If the command would wait for a lock or a
-//     disk, or copy a large value, it takes way 6.
-//  6. Started (run_started.go): the command is copied, and the engine's pool or the coordinator runs it while the
+//  5. Multi-slot batch (run_batch_multislot.go): in a cluster, consecutive simple commands of one kind in any slots of
+//     database 0. They share the messages to other nodes. A command that needs more goes on by itself, as in way 7.
+//  6. At once (worker.onKeys): on a standalone node, in the connection's turn. If the command would wait for a lock or a
+//     disk, or copy a large value, it takes way 7.
+//  7. Started (run_started.go): the command is copied, and the engine's pool or the coordinator runs it while the
 //     connection's loop continues. In a cluster this is the way of every command that is in no batch.
 //
 // Four more ways begin elsewhere:
 //
-//  7. Forwarded (run_forwarded.go): another node has sent the command, because this node leads its slot. If that is no
+//  8. Forwarded (run_forwarded.go): another node has sent the command, because this node leads its slot. If that is no
 //     longer so, the sender asks the new leader.
-//  8. In an EXEC (run_exec.go): consecutive queued commands on keys are one transaction, which runs at once or is started.
-//  9. In a script (run_script_calls.go): the command uses the script's transaction. If the script is slow or needs
+//  9. In an EXEC (run_exec.go): consecutive queued commands on keys are one transaction, which runs at once or is started.
+//  10. In a script (run_script_calls.go): the command uses the script's transaction. If the script is slow or needs
 //     a key that it cannot get at once, all of it runs again.
-//  10. Woken (run_blocking_wake.go): the command of a blocked client runs again after its key has got elements. If it
+//  11. Woken (run_blocking_wake.go): the command of a blocked client runs again after its key has got elements. If it
 //     finds nothing, the client goes on waiting.
 //
 // RLDB.GET, RLDB.PUT and RLDB.DEL take none of these ways: they ask Copies for whole records. A command without keys runs in

@@ -54,6 +54,8 @@ const (
 	watches
 	// wholeRecord: works on the whole record of its key, not on values in a transaction.
 	wholeRecord
+	// inSeries: may be in a series, if its words allow that.
+	inSeries
 )
 
 // flagNames are the flags in COMMAND INFO, in its order.

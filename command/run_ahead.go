@@ -45,13 +45,17 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 	if len(cmds) == 1 {
 		return
 	}
-	var r *row
+	var named *row
 	database, kind := clientOf(s).database(), w.multiSlotLimit(clientOf(s), len(cmds))
 	for i, args := range cmds {
 		a.hints = append(a.hints, hint{})
 		h := &a.hints[i]
 		if i == 0 || !bytes.Equal(args[0], cmds[i-1][0]) { // usually it is the same
-			r = w.srv.table.find(args[0])
+			named = w.srv.table.find(args[0])
+		}
+		r := named
+		if r != nil && r.table != nil && len(args) > 1 {
+			r = r.table.find(args[1])
 		}
 		if r == nil || r.table != nil {
 			continue
@@ -82,16 +86,17 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 const prefetchKeys = 16
 
 // prefetch announces the keys of the next commands to the store.
-func (w *worker) prefetch() {
+func (w *worker) prefetch() { w.prefetchFrom(w.ahead.next) }
+
+func (w *worker) prefetchFrom(first int) {
 	a := &w.ahead
-	multiSlot := a.beginsMultiSlot(a.next)
-	if multiSlot && a.hints[a.next].multiSlot != exactWrite { // the transaction of the batch does that
-		a.ready = a.next + 1
+	if a.beginsMultiSlot(first) { // the transaction of the batch does that
+		a.ready = first + 1
 		return
 	}
 	a.reads, a.keys = a.reads[:0], a.keys[:0]
-	a.ready = min(a.next+prefetchKeys, len(a.hints))
-	for i := a.next; i < a.ready; i++ {
+	a.ready = min(first+prefetchKeys, len(a.hints))
+	for i := first; i < a.ready; i++ {
 		h := &a.hints[i]
 		switch {
 		case h.key.Name == nil || h.repeats:
@@ -102,13 +107,12 @@ func (w *worker) prefetch() {
 		}
 	}
 	if len(a.reads)+len(a.keys) > 1 {
-		if copies := w.srv.coordinator; copies != nil {
-			if !multiSlot {
-				w.prefetchSpare(a.ready - a.next)
-			}
-			if a.hints[a.next].mode == replica.Write {
-				copies.Prefetch(a.reads)
-			}
+		switch copies, r := w.srv.coordinator, a.hints[first].row; {
+		case copies == nil:
+		case r != nil && r.any(write|anyType) && r.overwrites == nil:
+			copies.Prefetch(a.reads)
+		default:
+			w.prefetchSpare(a.ready - first)
 		}
 		w.srv.store.Prefetch(a.reads, replica.Read)
 		w.srv.store.Prefetch(a.keys, replica.MetaOnly)

@@ -28,6 +28,7 @@ type batchCommand struct {
 	failed       bool
 	idle         bool // it is known to have changed nothing
 	hits, misses int32
+	called       *called // by a script of a series
 }
 
 // gather makes the call stand for a batch, if the next commands can form one with it.
@@ -104,13 +105,14 @@ func (b *batch) fail(w *resp.Writer) {
 
 // executed records the commands after the end of the transaction.
 func (b *batch) executed(c *call, took time.Duration) {
-	b.keys = c.Keys
 	if c.Failed {
 		b.fail(c.W)
 	}
 	mark := 0
 	for i := range b.commands {
-		cmd := b.next(c, i)
+		cmd := &b.commands[i]
+		c.row, c.Args = cmd.row, b.words[cmd.from:cmd.to]
+		c.called, cmd.called = cmd.called, nil
 		c.Failed, c.hits, c.misses = cmd.failed && mark < c.W.Len(), cmd.hits, cmd.misses
 		c.wk.executed(c, took, mark)
 		mark = cmd.end

@@ -29,7 +29,6 @@ const (
 func (a *ahead) classify(i int, most multiSlotKind) {
 	h, args := &a.hints[i], a.cmds[i]
 	if h.isReadModifyWrite() && most == exactWrite {
-		h.multiSlot = exactWrite
 		return
 	}
 	if kind := h.plainKind(args); kind <= most {
@@ -58,17 +57,14 @@ func (w *worker) gatherMultiSlot(c *call) {
 	if c.view != nil && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1 { // a command may have to be redirected
 		return
 	}
-	most, size, after := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0, noOverlap
-	if b.multiSlot == exactWrite {
-		most, after = min(most, prefetchKeys), writing
-	}
+	most, size := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0
 	for i := a.next - 1; i < len(a.hints) && len(b.commands) < most; i++ {
 		h := &a.hints[i]
-		here := c.view == nil || c.view.advertised(h.key.Slot) || b.multiSlot != exactWrite && c.view.serves(h.key.Slot)
+		here := c.view == nil || c.view.advertised(h.key.Slot) || c.view.serves(h.key.Slot)
 		size += wordBytes(a.cmds[i])
 		if h.multiSlot != b.multiSlot || !h.batchable || size > maxArgBytes || !here ||
 			h.row.has(noTouch) != c.row.has(noTouch) || h.row.has(denyoom) && !c.row.has(denyoom) ||
-			f.conflicts(h.key.Hash, after, false, false) {
+			f.conflicts(h.key.Hash, noOverlap, false, false) {
 			break
 		}
 		b.add(h.row, a.cmds[i], &h.key)
@@ -78,7 +74,7 @@ func (w *worker) gatherMultiSlot(c *call) {
 // Len implements coordinator.Parts.
 func (x *started) Len() int { return len(x.batch.commands) }
 
-// Prepare implements coordinator.Series. The commands run with the worker's call and transaction.
+// Prepare implements coordinator.ExactBatch. The commands run with the worker's call and transaction.
 func (x *started) Prepare(i int) (*replica.Txn, replica.Step) {
 	b, w := x.batch, x.call.wk
 	cmd, c := &b.commands[i], &w.call
@@ -93,7 +89,7 @@ func (x *started) Prepare(i int) (*replica.Txn, replica.Step) {
 	return c.Txn, (*batchStep)(c)
 }
 
-// Tried implements coordinator.Series.
+// Tried implements coordinator.ExactBatch.
 func (x *started) Tried(i int, ok bool) {
 	cmd, c := &x.batch.commands[i], &x.call.wk.call
 	if !ok {
@@ -127,18 +123,21 @@ func (*batchStep) Done(*replica.Txn) {}
 type parts struct {
 	wake []place      // where clients wait for what the commands have added
 	open atomic.Int32 // the batch, and the parts that have not ended
-	mu   sync.Mutex   // guards all until open is 0
+	mu   sync.Mutex   // guards all until open is 0, and the batch and the call while a series grows
 	all  []*started
 }
 
 // Part implements coordinator.Parts.
 func (x *started) Part(i int) *coordinator.Call {
 	b, p := x.batch, &started{txn: new(replica.Txn), parent: x, index: i}
-	cmd, c := &b.commands[i], &p.call
+	c := &p.call
+	x.parts.mu.Lock()
+	cmd := &b.commands[i]
 	*c = x.call
-	c.row = cmd.row
 	c.Args = b.words[cmd.from:cmd.to]
-	c.Keys = p.few.keys[:]
+	x.parts.mu.Unlock()
+	c.row = cmd.row
+	c.Keys, c.pos, c.key.Name = p.few.keys[:0], nil, nil
 	c.batch = nil
 	c.Txn = p.txn
 	c.Opened, c.Failed = nil, false
@@ -153,17 +152,12 @@ func (x *started) Part(i int) *coordinator.Call {
 			written = c.cl.written
 		}
 	}
-	k := b.keyOf(i, c.Database)
-	k.Name = c.Args[c.row.first]
-	p.txn.Reset(c.srv.store, c.mode(), c.Now, p)
-	p.txn.Key(k)
-	p.txn.Origin = c.s.ID()
-	p.txn.TouchOnly(b.touch)
+	c.claim()
 	p.txn.Begin(p)
 	p.request = coordinator.Call{
 		Txn: p.txn, Step: p, Command: p, Quorum: from.Quorum, Overwrite: from.Overwrite, Written: written, Anywhere: from.Anywhere,
-		Collections: c.row.has(typed), Exact: c.row.has(anyType), Separate: true,
 	}
+	c.describe(&p.request, c.row.flags)
 	if from.Overwrite && !x.call.Failed { // an overwrite that only sends the record again does not decide
 		c.W.Raw(x.call.W.Bytes()[b.startOf(i):cmd.end])
 	}
@@ -199,6 +193,7 @@ func (x *started) takeParts() {
 			c.wk.ended(p, 0)
 			reply = p.W.Bytes()
 			cmd.failed = p.Failed
+			cmd.called = p.called
 			cmd.hits = p.hits
 			cmd.misses = p.misses
 			parts = parts[1:]

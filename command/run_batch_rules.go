@@ -1,8 +1,12 @@
 package command
 
 import (
+	"bytes"
+	"slices"
 	"time"
 
+	"github.com/rldb/rldb/acl"
+	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
@@ -89,4 +93,84 @@ func (h *hint) plainKind(args [][]byte) multiSlotKind {
 		return plainWrite
 	}
 	return notMultiSlot
+}
+
+// mayBeginSeries reports whether the client's commands may be a series.
+func (w *worker) mayBeginSeries(c *call) bool {
+	if f := &c.cl.inflight; f.noSeries > 0 {
+		f.noSeries--
+		return false
+	}
+	redirects := c.view != nil && c.Database == 0 && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1
+	return !redirects && c.cl.tracker.Load() == nil && w.mayBatchInCluster(c) && c.s.Input() < engine.Large
+}
+
+// fitsInSeries reports whether command i may be in the series of the call, whatever its keys are. begins says that it is the call.
+func (w *worker) fitsInSeries(c *call, i int, begins bool) bool {
+	h, args := &w.ahead.hints[i], w.ahead.cmds[i]
+	r := h.row
+	switch {
+	case r == nil || !r.has(inSeries) || !r.arityOK(len(args)) || r.isOverwrite(args) || r.large(args) || wordBytes(args) > maxArgBytes:
+		return false
+	case h.key.Name != nil && h.key.Space != c.Database:
+		return false
+	case r.has(blocking) && slices.ContainsFunc(args, isBlockOption): // if it ran again and found nothing, it could not wait
+		return false
+	case r.has(readonly|batchable) && !r.has(anyType) && c.Database == 0 && (begins || !h.repeats): // most strings are plain
+		return false
+	case begins:
+		return true
+	case r.isScript() && !w.series.isAlone(&c.cl.inflight):
+		return false
+	}
+	set := w.srv.Settings()
+	return (r.has(readonly) || !set.evicts()) && !(r.has(denyoom) && w.srv.outOfMemory(0)) &&
+		(c.cl.unrestricted() || denialOf(c.cl.user(), r, args).reason == acl.Allowed)
+}
+
+func isBlockOption(word []byte) bool { return bytes.EqualFold(word, []byte("BLOCK")) }
+
+// isAlone reports whether the client has no running commands besides the series.
+func (s *series) isAlone(f *inflight) bool {
+	return len(f.keys) == 0 || f.keys[0].of == s.started
+}
+
+// beginsSlotBatch reports whether command i and the next one are a slot batch with several keys, which needs fewer writes.
+func (a *ahead) beginsSlotBatch(i int) bool {
+	if i+1 == len(a.hints) {
+		return false
+	}
+	h, next := &a.hints[i], &a.hints[i+1]
+	return !next.repeats && next.key.Slot == h.key.Slot && h.isReadModifyWrite() && next.isReadModifyWrite()
+}
+
+// anyBatchable are the flags of handlers that can use the collection which an earlier one has left open.
+const anyBatchable = batchable | datatype.BatchableLocally
+
+// sharesTxn reports whether a command of a series may be one transaction with its neighbours. A plain read may not, because it
+// goes on without a majority.
+func (h *hint) sharesTxn() bool {
+	r := h.row
+	return h.key.Name != nil && !r.has(partial) && (r.has(anyType) || h.mode == replica.Write)
+}
+
+// sharesCollection reports whether the collection of a command may stay open for the next one.
+func (r *row) sharesCollection(next *row) bool {
+	return r.any(anyBatchable) && next.any(anyBatchable) && next.has(typed) && r.has(readonly) == next.has(readonly)
+}
+
+// isScript reports whether a command on keys runs a script.
+func (r *row) isScript() bool { return r.has(noMandatoryKeys) }
+
+// mayBeInSeries reports whether a row gets the flag inSeries.
+func (r *row) mayBeInSeries() bool {
+	switch {
+	case !r.onValues() || r.after != nil || r.target != nil:
+		return false
+	case r.isScript():
+		return true
+	case r.spec == nil || r.spec.Patterns || r.has(blocking) && r.group != "stream":
+		return false
+	}
+	return r.any(write|anyType) || r.has(readonly) && r.oneKey()
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
@@ -60,13 +61,33 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 	x.Step = step
 	x.Command = command
 	x.Quorum = c.cl.quorum
-	x.Collections, x.Looks = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0
-	x.Exact = has&anyType != 0
-	x.Separate = c.row.has(batchable) || c.Txn.Len() == 1 && !x.Looks
+	c.describe(x, has)
 	x.Anywhere = c.srv.Settings().Forward || c.Txn.Len() > 0 && c.Txn.KeyAt(0).Space != 0
 	if c.Txn.Writes() {
 		x.Written = c.cl.writes()
 	}
+}
+
+// looking are the flags of commands that go to the log even if they only read.
+const looking = blocking | noMandatoryKeys | watches
+
+// describe tells a request what kind of commands it has.
+func (c *call) describe(x *coordinator.Call, has flag) {
+	x.Collections, x.Looks, x.Exact = has&typed != 0, has&looking != 0, has&anyType != 0
+	x.Separate = c.isSeparate(has)
+}
+
+// isSeparate returns coordinator.Call.Separate for the call's transaction. has are the flags of its commands.
+func (c *call) isSeparate(has flag) bool {
+	return c.row.has(batchable) || c.Txn.Len() == 1 && has&looking == 0
+}
+
+// clusterMode is mode in a cluster. Only a node's own engine can use that a read needs no values.
+func (r *row) clusterMode(args [][]byte) engine.Mode {
+	if r.has(readonly) {
+		return replica.Read
+	}
+	return r.mode(args)
 }
 
 // Words implements coordinator.Command.

@@ -47,6 +47,7 @@ type inflight struct {
 	keys      []pendingKey
 	reply     int    // size of the largest recent reply
 	unbatched int    // commands that must not begin a multi-slot batch
+	noSeries  int    // commands that must not begin a series
 	alone     int    // commands that must not be in a cross-client batch
 	inRound   bool   // the only one is in a cross-client batch, which all others wait for
 	queued    bool   // the session's next command waits for all running commands,
@@ -106,9 +107,7 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	}
 	for i := range t.Len() {
 		if hash, _ := t.HashAt(i); (t.Len() == 1 || running.mayHave(hash)) && f.conflicts(hash, kind, overwrite, follows) {
-			if slices.ContainsFunc(f.keys, func(a pendingKey) bool { return a.hash == hash && a.multiSlot != notMultiSlot && a.kind == kind }) {
-				f.unbatched = unbatchedCommands
-			}
+			f.avoidBatch(hash, kind)
 			return hash, true
 		}
 	}
@@ -120,6 +119,19 @@ type hashFilter [64]uint64
 
 func (f *hashFilter) add(hash uint64)          { f[hash>>6%64] |= 1 << (hash % 64) }
 func (f *hashFilter) mayHave(hash uint64) bool { return f[hash>>6%64]&(1<<(hash%64)) != 0 }
+
+// avoidBatch makes the next commands run alone, if a command must wait only because one of its kind is in a batch.
+func (f *inflight) avoidBatch(hash uint64, kind overlapKind) {
+	for i := range f.keys {
+		switch a := &f.keys[i]; {
+		case a.hash != hash || a.kind != kind:
+		case a.multiSlot == exactWrite:
+			f.noSeries = unbatchedCommands
+		case a.multiSlot != notMultiSlot:
+			f.unbatched = unbatchedCommands
+		}
+	}
+}
 
 // conflicts reports whether a command must wait for a running command on the key with the given
 // hash.

@@ -151,18 +151,23 @@ func (x *started) proceed(found coordinator.Found) {
 	x.call.srv.coordinator.Start(&x.request)
 }
 
-// newStarted copies a call and takes over its transaction. The worker gets a new one.
-func (w *worker) newStarted(c *call) *started {
-	var x *started
+// takeStarted returns an unused started command.
+func (w *worker) takeStarted() (x *started) {
 	if n := len(w.spare); n > 0 {
 		x, w.spare = w.spare[n-1].x, w.spare[:n-1]
-	} else {
-		x = &started{txn: new(replica.Txn)}
-		x.ended = x.finish
-		x.buf = x.few.bytes[:]
-		x.args = x.few.words[:]
-		x.keys = x.few.keys[:]
+		return x
 	}
+	x = &started{txn: new(replica.Txn)}
+	x.ended = x.finish
+	x.buf = x.few.bytes[:]
+	x.args = x.few.words[:]
+	x.keys = x.few.keys[:]
+	return x
+}
+
+// newStarted copies a call and takes over its transaction. The worker gets a new one.
+func (w *worker) newStarted(c *call) *started {
+	x := w.takeStarted()
 	x.txn, w.txn = w.txn, x.txn
 	x.call = *c
 	x.startedAt, x.arrival = w.now(), c.s.Arrivals()

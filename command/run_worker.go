@@ -22,6 +22,7 @@ type worker struct {
 	ahead   ahead         // what is known about the next commands
 	local   localBatch    // the command and those after it, if they run together
 	batch   batch         // the same in a cluster
+	series  series        // the same, if this node leads their slots
 	events  events        // of the current command
 
 	changed int64 // number of keys changed by its sessions that was not yet reported to the store
@@ -324,6 +325,9 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 	}
 	c.Now, c.Txn = w.srv.store.Now(c.Wall), w.txn
 	if w.srv.coordinator != nil {
+		if w.runSeries(c) {
+			return resp.Done
+		}
 		w.gather(c)
 	}
 	c.claim()
@@ -379,8 +383,8 @@ func (c *call) claim() {
 
 // mode returns the mode of the call's transaction.
 func (c *call) mode() engine.Mode {
-	if c.srv.coordinator != nil && c.row.has(readonly) {
-		return replica.Read // only this node's own engine can use that a command needs no values
+	if c.srv.coordinator != nil {
+		return c.row.clusterMode(c.Args)
 	}
 	return c.row.mode(c.Args)
 }

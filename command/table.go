@@ -70,6 +70,9 @@ func buildTable(rows []row, parent *row, n *int) *table {
 		if r.has(readonly) && r.onValues() && !slices.Contains(stringGroups, r.group) {
 			r.flags |= anyType
 		}
+		if r.mayBeInSeries() {
+			r.flags |= inSeries
+		}
 		r.accesses = r.accessParts()
 		*n++
 		if t.byName[r.name] != nil || len(r.name) > maxName || r.run == nil && r.sub == nil {

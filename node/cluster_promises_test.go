@@ -12,6 +12,8 @@ import (
 func TestPromisesOfAHealthyCluster(t *testing.T) {
 	nodes := startLogging(t, 3, slog.New(slog.DiscardHandler), "--engine", "memory", "--forward", "yes", "--lua-time-limit", "0")
 	t.Run("time behind a slow script", func(t *testing.T) { testTimeBehindAScript(t, nodes) })
+	t.Run("pipelines", func(t *testing.T) { testSeries(t, nodes[0]) })
+	t.Run("commands on one key share a write", func(t *testing.T) { testSeriesShareAWrite(t, nodes) })
 
 	t.Run("recipes", func(t *testing.T) {
 		page, err := os.ReadFile("../docs/promises.md")

@@ -65,7 +65,8 @@ func createMissedKey(t *testing.T, c *redis.Client, followers []*Node, tag strin
 	c.SAdd(ctx, tag+"set", items...)
 	setAt(followers, tag+"missed", "41")
 	steps := [][2]string{
-		{"INCR #new", "1"}, {"INCR #missed", "42"}, {"HINCRBY #hash n 1", "1"}, {"LPOP #list", "item0"},
+		{"INCR #new", "1"}, {"GET #new", "1"}, {"INCR #missed", "42"}, {"GET #missed", "42"}, {"HEXISTS #hash n", "0"},
+		{"HINCRBY #hash n 1", "1"}, {"HGET #hash n", "1"}, {"EXISTS #list #other", "1"}, {"LPOP #list", "item0"},
 		{"EXPIRE #hash 1000 NX", "1"}, {"DEL #set", "1"}, {"SADD #set a", "1"}, {"INCR #missed", "43"},
 		{"INCR #new", "2"}, {"LMOVE #list #other LEFT LEFT", "item1"}, {"HLEN #hash", "1001"}, {"SCARD #set", "1"},
 		{"LLEN #list", "1998"}, {"GET #missed", "43"},

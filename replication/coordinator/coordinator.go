@@ -87,7 +87,7 @@ type Coordinator struct {
 	locals      sync.Pool // *local
 	quickReads  sync.Pool // *quickRead
 	quickWrites sync.Pool // *quickWrite
-	batches     sync.Pool // *exactBatch
+	batches     sync.Pool // *ExactSeries
 	counts      figures[atomic.Int64]
 	running     sync.WaitGroup // operations under way
 }

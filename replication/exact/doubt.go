@@ -71,14 +71,15 @@ func (s *slot) resolve(t task.Tasks, term slotlog.Term, w *window, jobs []*Job, 
 		j.endInDoubt(toReads)
 	}
 	var refused queue
-	for i := done; i < len(jobs); i++ {
-		if jobs[i].Wrote {
+	var again []*Job
+	for _, j := range jobs[done:] {
+		if j.Wrote {
 			s.l.counts.reruns.Add(1)
 		}
-		jobs[i] = jobs[i].replaced()
+		again = j.appendReplacements(again)
 	}
 	s.mu.Lock()
-	for _, j := range slices.Backward(jobs[done:]) {
+	for _, j := range slices.Backward(again) {
 		j.Here = false
 		j.Wrote = false
 		j.moves = 0
