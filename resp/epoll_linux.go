@@ -288,13 +288,13 @@ func (c *fdConn) write(p []byte) (int, error) {
 func (c *fdConn) interest(read, write bool) {
 	want := uint32(0)
 	if read {
-		want |= unix.EPOLLIN | idleEvents
+		want = unix.EPOLLIN | idleEvents
 		c.early = false
-	} else if c.s.endsWithClient() {
+	} else if !c.early { // most clients send nothing before their reply, so their waits need no system calls
+		want = c.events &^ unix.EPOLLOUT
+	}
+	if c.s.endsWithClient() {
 		want |= unix.EPOLLRDHUP
-		if !c.early { // most blocked clients send nothing, so their waits need no system calls
-			want |= c.events & unix.EPOLLIN
-		}
 	}
 	if write {
 		want |= unix.EPOLLOUT

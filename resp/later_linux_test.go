@@ -9,9 +9,15 @@ import (
 
 // TestBlockedClientKeepsItsEvents checks that a loop changes what it waits for only if a blocked client sends more.
 func TestBlockedClientKeepsItsEvents(t *testing.T) {
+	for _, command := range []string{"brief", "hold"} {
+		t.Run(command, func(t *testing.T) { testBlockedClientKeepsItsEvents(t, command) })
+	}
+}
+
+func testBlockedClientKeepsItsEvents(t *testing.T, command string) {
 	eachTransport(t, func(t *testing.T, h *toy, _ *Server, dial func() net.Conn) {
 		nc := dial()
-		send(t, nc, "brief\r\n")
+		send(t, nc, command+"\r\n")
 		until(t, "the reply is promised", func() bool { return len(h.promised()) == 1 })
 		later := h.promised()[0]
 		if c, onLoop := later.s.tr.(*fdConn); onLoop {
