@@ -8,8 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// parkAfter is the average length of its waits from which a runner is idle.
-const parkAfter = 2 * time.Millisecond
+// parkAfter is the average length of its waits from which a runner is idle. A follower that gets the delayed
+// requests of a busy leader is not.
+const parkAfter = 6 * time.Millisecond
 
 // parking lets an idle runner wait in Go's scheduler. A goroutine that waits in a system call keeps its processor
 // for 10 ms, and meanwhile Go's monitor thread wakes every 20 µs. That was most of an idle node's processor time.

@@ -109,7 +109,7 @@ func (r *runner) pause() {
 		return
 	}
 	if d := r.gather.next(began, now, r.loops[0].srv.Limits().Gather); d > 0 {
-		r.yield(now)
+		r.yield(now, d)
 		nap(d - timerSlack)
 		r.slept.Add(int64(sinceStart() - now))
 		r.busy = true
@@ -264,7 +264,7 @@ func (r *runner) handOver(i int, to *runner) {
 func (r *runner) sleep() {
 	began := sinceStart()
 	if r.waits <= parkAfter {
-		r.yield(began)
+		r.yield(began, r.waits)
 	}
 	r.awake.Store(false)
 	for _, l := range r.loops {
@@ -293,11 +293,11 @@ func (r *runner) sleep() {
 	r.handle(n)
 }
 
-// yield calls the Go scheduler every yieldEvery. After 10 ms without such a call, a goroutine is
-// due for preemption: sysmon then takes its processor away whenever it is in a system call, and
+// yield calls the Go scheduler if yieldEvery would pass during the expected wait. After 10 ms without such a call, a
+// goroutine is due for preemption: sysmon then takes its processor away whenever it is in a system call, and
 // checks for this every 20 µs. On two cores this used 14 % of a cluster's CPU time.
-func (r *runner) yield(now time.Duration) {
-	if now-r.yielded > yieldEvery {
+func (r *runner) yield(now, wait time.Duration) {
+	if now+wait-r.yielded > yieldEvery {
 		r.yielded = now
 		runtime.Gosched()
 	}
