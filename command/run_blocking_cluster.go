@@ -170,6 +170,7 @@ func (k *waker) startInCluster() {
 // time cannot be up meanwhile: see waits.end.
 func (k *waker) decideInCluster(t *replica.Txn) {
 	k.late = !k.Idle && !k.srv.waits.has(k.x.waiting)
+	k.Drained = !k.Idle && !k.late && !k.call.Failed && (k.Drained || !k.call.Exists(k.Key))
 	if k.Idle || k.late {
 		t.Abandon()
 	}

@@ -342,8 +342,7 @@ func (k *waker) Done(*replica.Txn) {
 func (k *waker) ran() {
 	x := k.x.waiting
 	k.call.sendEvents(&k.txn)
-	// In a cluster the next client must find nothing itself, because only then the leader wakes this node again.
-	drained := k.Idle || k.Drained && k.srv.coordinator == nil && k.txn.Err() == nil
+	drained := k.Idle || k.Drained && k.txn.Err() == nil
 	k.starved = k.starved || k.Idle && k.x.Source == ""
 	if (k.won || k.late) && !drained && k.at.kind != record.Stream {
 		k.todo = slices.Insert(k.todo, 0, visit{at: k.at, why: lookAgain})

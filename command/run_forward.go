@@ -163,6 +163,7 @@ func (k *waker) Ran(result [][]byte) error {
 	msg := decodeMessage(result)
 	f, waits := k.call.takeResult(&msg)
 	k.Idle, k.late = waits, false
+	k.Drained = false                  // the next client must find nothing itself, because only then the leader wakes this node again
 	k.unsure = waits && f.Timeout == 0 // a leader of an older version forgets this node after 2 s
 	k.add(k.call.missed)
 	k.call.missed = nil

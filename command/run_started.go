@@ -45,6 +45,7 @@ type started struct {
 	replies   resp.Writer             // of these entries
 	uncounted atomic.Bool             // the cross-client batch no longer counts in Server.inFlight
 	index     int                     // its index in the parent
+	wakers    atomic.Int32            // that Decided has begun and that have not ended; 1 less after Done
 
 	// The first memory of buf, args and keys, and of the open collections.
 	few struct {
@@ -285,18 +286,41 @@ func (c *call) decideLate(t *replica.Txn) error {
 	return err
 }
 
+// Decided implements exact.Listener. It wakes clients at once, so that their commands are committed together with this one. A
+// command that has found nothing need not hurry, because its client waits anyway.
+func (x *started) Decided() bool {
+	c := &x.call
+	if places := c.srv.waits.placesOf(x.txn); len(places) > 0 {
+		x.wakers.Add(1)
+		c.srv.wakeAt(places, x.leaveLast)
+	}
+	return c.blocked != nil
+}
+
+// leaveLast is called after Done and after each waker. The last call leaves.
+func (x *started) leaveLast() {
+	if x.wakers.Add(-1) < 0 {
+		x.leave()
+	}
+}
+
 // Done implements replica.Step. It may run on any goroutine. It frees the memory of values at once,
 // because the session's turn may come much later. After later.Done, x may already be in use again.
 func (x *started) Done(t *replica.Txn) {
 	x.call.sendEvents(t)
 	t.Trim()
-	if c := &x.call; len(t.Marked()) > 0 || len(c.missed) > 0 || x.parts.wake != nil {
-		places := slices.Concat(c.srv.waits.placesOf(t), c.missed, x.parts.wake)
+	c := &x.call
+	var added []place
+	if !t.Logged() { // otherwise Decided has woken them
+		added = c.srv.waits.placesOf(t)
+	}
+	if len(added) > 0 || len(c.missed) > 0 || x.parts.wake != nil {
+		places := slices.Concat(added, c.missed, x.parts.wake)
 		c.missed = nil
-		c.srv.wakeAt(places, x.leave)
+		c.srv.wakeAt(places, x.leaveLast)
 		return
 	}
-	x.leave()
+	x.leaveLast()
 }
 
 // leave gives the command back to the session's turn.

@@ -14,6 +14,7 @@ func TestPromisesOfAHealthyCluster(t *testing.T) {
 	t.Run("time behind a slow script", func(t *testing.T) { testTimeBehindAScript(t, nodes) })
 	t.Run("pipelines", func(t *testing.T) { testSeries(t, nodes[0]) })
 	t.Run("commands on one key share a write", func(t *testing.T) { testSeriesShareAWrite(t, nodes) })
+	t.Run("a push serves one waiter", func(t *testing.T) { testPushServesOneWaiter(t, nodes) })
 
 	t.Run("recipes", func(t *testing.T) {
 		page, err := os.ReadFile("../docs/promises.md")

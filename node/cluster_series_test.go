@@ -71,3 +71,30 @@ func testSeriesShareAWrite(t *testing.T, nodes []*Node) {
 		return false
 	})
 }
+
+// testPushServesOneWaiter checks that a push at the leader runs only the command of the client that gets its element.
+func testPushServesOneWaiter(t *testing.T, nodes []*Node) {
+	var pushers []*plainClient
+	for _, n := range nodes {
+		pushers = append(pushers, dialPlain(t, n))
+	}
+	round := 0
+	pushers[0].await("a leader runs two commands", func() bool {
+		round++
+		c, key := pushers[round%len(nodes)], fmt.Sprint("{jobs}", round)
+		waiters := []*plainClient{dialPlain(t, nodes[round%len(nodes)]), dialPlain(t, nodes[round%len(nodes)])}
+		for i, w := range waiters {
+			w.send("BLPOP", key, "0")
+			c.await("the client waits", func() bool { return c.figure("blocked_clients") == i+1 })
+		}
+		before := c.figure("rldb_log_commands")
+		c.want(1, "RPUSH", key, "first")
+		runs := c.figure("rldb_log_commands") - before
+		first := waiters[0].read()
+		c.want(1, "RPUSH", key, "second")
+		if got := fmt.Sprint(first, waiters[1].read()); got != fmt.Sprintf("[%s first] [%[1]s second]", key) {
+			t.Fatalf("the clients get %s", got)
+		}
+		return runs == 2
+	})
+}

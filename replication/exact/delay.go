@@ -25,6 +25,12 @@ func (l *leadership) mayDelay(f *follower, j *Job) bool {
 	return l.enough(func(g *follower) bool { return g.streams && g.precedes(f, j) })
 }
 
+// decided tells the step of a job about its run, and reports whether all followers may get the request later.
+func (j *Job) decided() bool {
+	listener, ok := j.Step.(Listener)
+	return ok && listener.Decided()
+}
+
 // precedes reports whether f gets the request of a job sooner than g. The sender of a job is first, because it may
 // wait for the write: see early.go.
 func (f *follower) precedes(g *follower, j *Job) bool {

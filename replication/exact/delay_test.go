@@ -64,6 +64,11 @@ func (o *countingOwners) afterDelay() string {
 	return o.state()
 }
 
+// unhurriedStep is a Listener whose request may wait.
+type unhurriedStep struct{ replica.Step }
+
+func (*unhurriedStep) Decided() bool { return true }
+
 func TestRulesOfDelays(t *testing.T) {
 	rule := func(name string, test func(o *countingOwners, want func(got, want string))) {
 		onRig(t, name, func(t *testing.T, r *rig) {
@@ -104,6 +109,13 @@ func TestRulesOfDelays(t *testing.T) {
 	})
 	rule("the sender of a job gets its request at once", func(o *countingOwners, want func(_, _ string)) {
 		want(o.publish(3, func(j *Job) { j.Batch = &Batch{From: third} }), "1 and 3 messages, 0 open")
+	})
+	rule("a job for which nobody waits travels with the next one", func(o *countingOwners, want func(_, _ string)) {
+		unhurried := func(j *Job) { j.Step = new(unhurriedStep) }
+		want(o.publish(3, unhurried), "1 and 1 messages, 2 open")
+		want(o.publish(1, nil), "2 and 1 messages, 0 open")
+		want(o.publish(1, unhurried), "2 and 1 messages, 1 open")
+		want(o.afterDelay(), "3 and 2 messages, 0 open")
 	})
 	rule("a wait for all followers ends the delay", func(o *countingOwners, want func(_, _ string)) {
 		o.publish(3, nil)

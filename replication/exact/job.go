@@ -51,6 +51,13 @@ type Command interface {
 // Ender receives the end of a job, on any goroutine. It must not wait.
 type Ender interface{ Ended(error) }
 
+// Listener is a step that learns of its runs on this node before they are committed.
+type Listener interface {
+	// Decided is called after a run, before that is sent to the followers. It must not wait. The jobs that it starts in the slot
+	// follow this one. It returns true if no client waits for the job's end, so that the request may wait for later ones.
+	Decided() (mayDelay bool)
+}
+
 // Job is a transaction for the log of a slot. It must not change from Start until its end.
 type Job struct {
 	Txn     *replica.Txn // on the replicated store, with keys of one slot

@@ -218,7 +218,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if j != nil && j.Batch != nil {
 		l.noteEarly(j, journal)
 	}
-	s, log := l.s, l.s.l
+	s, log, unhurried := l.s, l.s.l, j != nil && j.decided()
 	r := slotlog.Request{Kind: slotlog.Confirm, Slot: s.n, Term: l.term, Whole: l.unanimous, Time: log.o.Store.Clock().Report()}
 	var few [4]*follower
 	var delayed uint32                                         // the bits of followers
@@ -240,7 +240,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		switch f := &l.followers[i]; {
 		case f.streams:
 			to = append(to, f)
-			if l.mayDelay(f, j) {
+			if unhurried || l.mayDelay(f, j) {
 				delayed |= f.bit
 			}
 		case f.copy != nil:
