@@ -107,17 +107,40 @@ func scoreBetween(a, b *item) []byte {
 
 // childOfScore returns the offset of the child of a branch to which a member with a score belongs.
 func (p *page) childOfScore(member []byte, score float64) int {
-	want := sortable(score)
-	off, _ := p.firstAfter(p.skip(pageHead, 1), func(separator, _ []byte) bool {
+	want, b := sortable(score), p.b
+	child, off := pageHead, p.skip(pageHead, 1)
+	for !p.has(sameLengths) && off < len(b) && b[off] < 255 { // comparing a score takes no longer than skipping it
+		x := binary.BigEndian.Uint64(b[off+2:])
+		if x > want {
+			return child
+		}
+		if x == want {
+			break
+		}
+		child, off = off, off+2+int(b[off])+int(b[off+1])
+	}
+	previous, _ := p.firstAfter(off, func(separator, _ []byte) bool {
 		x := binary.BigEndian.Uint64(separator)
 		return x > want || x == want && bytes.Compare(separator[8:], member) > 0
 	})
-	return off
+	return max(child, previous)
 }
 
 // findScore returns the offset of a member with a score in a leaf, or where it would be inserted.
 func (p *page) findScore(member []byte, score float64) int {
-	_, off := p.firstAfter(pageHead, func(key, value []byte) bool {
+	b, off := p.b, pageHead
+	for !p.has(sameLengths) && off < len(b) && b[off] < 255 { // as in childOfScore
+		value := off + 2 + int(b[off])
+		next := value + int(b[off+1])
+		if s := readScore(b[value:next]); s >= score {
+			if s > score || bytes.Compare(b[off+2:value], member) >= 0 {
+				return off
+			}
+			break
+		}
+		off = next
+	}
+	_, off = p.firstAfter(off, func(key, value []byte) bool {
 		s := readScore(value)
 		return s > score || s == score && bytes.Compare(key, member) >= 0
 	})

@@ -11,42 +11,23 @@ type index struct {
 	placed bool // the current place is still valid, so the next search can begin in its leaf
 }
 
-// search returns the offset of the first item of a leaf whose key is not less than key. Unless near is 0, that is probably
-// the item at this offset, or the next one.
+// search returns the offset of the first item of a leaf whose key is not less than key. near is 0, or the offset of an
+// item that is probably that one, or the one before it.
 func (p *page) search(key []byte, near int) (off int, found bool) {
-	b := p.b
-	if !p.has(sameLengths) {
-		for off = pageHead; off < len(b); {
-			k, v, next := p.bounds(off)
-			if c := bytes.Compare(b[k:v], key); c >= 0 {
-				return off, c == 0
-			}
-			off = next
+	from := pageHead
+	for i := 0; i < 2 && near > 0 && near < len(p.b); i++ {
+		k, v, next := p.bounds(near)
+		c := bytes.Compare(p.b[k:v], key)
+		if c == 0 || c > 0 && near == from {
+			return near, c == 0
 		}
-		return len(b), false
-	}
-	k, size := int(b[3]), int(b[3])+int(b[4])
-	low, high := 0, p.len()
-	guess, guesses := 0, 0
-	if near > 0 && size > 0 {
-		guess, guesses = (near-pageHead)/size, 2
-	}
-	for ; low < high; guess, guesses = guess+1, guesses-1 {
-		i := (low + high) / 2
-		if guesses > 0 && low <= guess && guess < high {
-			i = guess
+		if c > 0 {
+			break
 		}
-		off = pageHead + i*size
-		switch bytes.Compare(b[off:off+k], key) {
-		case 0:
-			return off, true
-		case -1:
-			low = i + 1
-		default:
-			high = i
-		}
+		from, near = next, next
 	}
-	return pageHead + low*size, false
+	_, off = p.firstAfter(from, func(k, _ []byte) bool { return bytes.Compare(k, key) >= 0 })
+	return off, off < len(p.b) && bytes.Equal(p.keyAt(off), key)
 }
 
 // locate moves to the item with a key, or to where it would be inserted.
@@ -54,7 +35,7 @@ func (x *index) locate(key []byte) (found bool) {
 	at := &x.at
 	if x.placed {
 		at.off, found = at.leaf.search(key, at.off)
-		if found || at.off > pageHead && at.off < len(at.leaf.b) {
+		if found || at.off > pageHead && at.off < len(at.leaf.b) || len(at.path) == 0 {
 			return found
 		}
 	}
@@ -64,7 +45,7 @@ func (x *index) locate(key []byte) (found bool) {
 		return p.childFor(func(separator []byte) bool { return bytes.Compare(separator, key) > 0 })
 	})
 	at.off, found = at.leaf.search(key, 0)
-	x.placed = len(at.path) > 0
+	x.placed = true
 	return found
 }
 
@@ -121,9 +102,9 @@ func (x *index) upTo(most []byte) []byte {
 
 // store sets the value of a key after locate, which has returned found.
 func (x *index) store(key, value []byte, found bool) {
-	added := x.pages.next
+	added, fits := x.pages.next, x.at.leaf.fits(key, value)
 	x.put(key, value, found)
-	x.placed = x.placed && x.pages.next == added // no page was split
+	x.placed = x.placed && fits && x.pages.next == added // the leaf was not packed again, and no page was split
 }
 
 // set sets the value of a key.
