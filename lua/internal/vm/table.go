@@ -76,12 +76,20 @@ func (m *Machine) NewTable(elements, fields int) *Table {
 		t := new(withParts[[1]entry])
 		t.entries = t.parts[:0]
 		return &t.Table
+	case elements == 0 && fields == 2:
+		t := new(withParts[[2]entry])
+		t.entries = t.parts[:0]
+		return &t.Table
 	case elements == 0 && fields == 4:
 		t := new(withParts[[4]entry])
 		t.entries = t.parts[:0]
 		return &t.Table
 	case fields == 0 && (elements == 1 || elements == 2):
 		t := new(withParts[[2]Value])
+		t.array = t.parts[:elements]
+		return &t.Table
+	case fields == 0 && (elements == 3 || elements == 4):
+		t := new(withParts[[4]Value])
 		t.array = t.parts[:elements]
 		return &t.Table
 	}
