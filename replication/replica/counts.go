@@ -31,10 +31,13 @@ type census struct {
 	// fresh says that the sums of a group include all changes. A writer clears it after its change, and a reader sets
 	// it before it reads the counters.
 	fresh [regions/groupSlots + 1]atomic.Bool
+	// totalFresh is the same for total. A writer clears it after fresh.
+	totalFresh atomic.Bool
 
 	mu     sync.Mutex // guards the fields below
 	groups [engine.Slots / groupSlots]groupSums
-	read   int // slots whose counters were read; tests measure the work by it
+	total  counts // of all groups
+	read   int    // slots whose counters were read; tests measure the work by it
 }
 
 // groupSums has the sums for all slots of a group, and for the part of them that was last asked for.
@@ -50,6 +53,9 @@ func (c *census) changed(r region, added int64) {
 	}
 	if fresh := &c.fresh[r/groupSlots]; fresh.Load() {
 		fresh.Store(false)
+	}
+	if c.totalFresh.Load() {
+		c.totalFresh.Store(false)
 	}
 }
 
@@ -86,10 +92,23 @@ func (s *Store) ownCounts(set *SlotSet) counts {
 }
 
 // countsOfSlots returns the counts of some slots of space 0.
-func (s *Store) countsOfSlots(set *SlotSet) (sum counts) {
+func (s *Store) countsOfSlots(set *SlotSet) counts {
 	c := &s.census
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if set != nil {
+		return s.sumGroups(set)
+	}
+	if !c.totalFresh.Load() {
+		c.totalFresh.Store(true)
+		c.total = s.sumGroups(nil)
+	}
+	return c.total
+}
+
+// sumGroups is countsOfSlots without the remembered total. The caller must hold census.mu.
+func (s *Store) sumGroups(set *SlotSet) (sum counts) {
+	c := &s.census
 	for i := range c.groups {
 		g := &c.groups[i]
 		if set != nil && set.bits[i] != g.slots {
