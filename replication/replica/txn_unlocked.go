@@ -169,7 +169,7 @@ func (s *Store) decideUnlocked(t *Txn, excluded *scope) bool {
 	t.scratch = 0
 	t.expired = false
 	t.eng.Source = &from
-	old, err := s.read(t.eng.Keys)
+	old, err := from.reader.read(s, t.eng.Keys...)
 	if err == nil {
 		copy(t.eng.Old, old)
 		t.Decide(&t.eng)
@@ -200,7 +200,7 @@ func (s *Store) decideUnlocked(t *Txn, excluded *scope) bool {
 	return !c.conflict
 }
 
-// do runs an engine's transaction to its end. Done of its step must close done.
+// do runs an engine's transaction to its end. Done of its step must close done, or send to it.
 func (s *Store) do(x *engine.Txn, done chan struct{}) {
 	if !s.eng.Try(x) {
 		s.eng.Start(x)
@@ -214,20 +214,34 @@ type source struct {
 	excluded *scope // nil unless the transaction holds writes back
 	err      error
 	upgrade  bool
+
+	reader reader
+	pages  [][]byte // the first ones that it has read; the Ref of one is its index plus 1
 }
 
+// keptPages bounds the pages that a source keeps, so that it need not read them again when they change.
+const keptPages = 1024
+
 // Entry implements engine.Source.
-func (f *source) Entry(_ *engine.Txn, k engine.Key, _ bool) (engine.Entry, bool) {
+func (f *source) Entry(_ *engine.Txn, k engine.Key, change bool) (engine.Entry, bool) {
 	if f.excluded != nil && isKeys(k.Space) {
 		f.excluded.add(k.Hash)
 	}
-	old, err := f.store.read([]engine.Key{k})
+	old, err := f.reader.read(f.store, k)
 	if err != nil {
 		f.err = err
 		return engine.Entry{}, false
 	}
-	return old[0], true
+	e := old[0]
+	if !change && e.Found && e.Meta == (engine.Meta{}) && len(f.pages) < keptPages { // Txn.Add leaves the meta out
+		f.pages = append(f.pages, e.Value)
+		e.Ref = uint32(len(f.pages))
+	}
+	return e, true
 }
+
+// ValueAt implements engine.Refers.
+func (f *source) ValueAt(_ uint16, ref uint32) []byte { return f.pages[ref-1] }
 
 // Upgrade implements engine.Source.
 func (f *source) Upgrade() error {
@@ -262,23 +276,32 @@ func (c *committer) Decide(x *engine.Txn) {
 func (c *committer) Done(*engine.Txn) { close(c.done) }
 
 // read returns copies of entries.
-func (s *Store) read(keys []engine.Key) ([]engine.Entry, error) {
-	r := reader{done: make(chan struct{})}
-	x := engine.Txn{Keys: slices.Clone(keys), Mode: engine.Read, Step: &r}
-	if len(keys) > 0 {
-		s.do(&x, r.done)
-	}
-	return r.entries, x.Err
-}
+func (s *Store) read(keys []engine.Key) ([]engine.Entry, error) { return new(reader).read(s, keys...) }
 
+// reader reads copies of entries.
 type reader struct {
+	txn     engine.Txn
 	entries []engine.Entry
 	done    chan struct{}
 }
 
+// read returns the entries of some keys. The slice is valid until the next call.
+func (r *reader) read(s *Store, keys ...engine.Key) ([]engine.Entry, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	if r.done == nil {
+		r.done = make(chan struct{}, 1)
+	}
+	x := &r.txn
+	x.Keys, x.Mode, x.Step = append(x.Keys[:0], keys...), engine.Read, r
+	s.do(x, r.done)
+	return r.entries, x.Err
+}
+
 // Decide implements engine.Step.
 func (r *reader) Decide(x *engine.Txn) {
-	r.entries = slices.Clone(x.Old)
+	r.entries = append(r.entries[:0], x.Old...)
 	for i := range r.entries {
 		r.entries[i].Value = bytes.Clone(r.entries[i].Value)
 		r.entries[i].Ref = 0 // the entry may move when it is not locked
@@ -286,4 +309,4 @@ func (r *reader) Decide(x *engine.Txn) {
 }
 
 // Done implements engine.Step.
-func (r *reader) Done(*engine.Txn) { close(r.done) }
+func (r *reader) Done(*engine.Txn) { r.done <- struct{}{} }
