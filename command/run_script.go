@@ -47,6 +47,7 @@ type interpreter struct {
 	call    call  // the command that the script calls
 	shared  datatype.Shared
 	replies [2]*resp.Writer
+	recent  recentCalls
 	wrote   atomic.Bool
 	killed  atomic.Bool // by SCRIPT KILL
 	tracked bool        // its declared keys are remembered

@@ -16,7 +16,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 	w := x.replies[proto-2]
 	w.Truncate(0)
 	c := x.newCall(w, words)
-	r, known := c.srv.table.lookup(words)
+	r, known := x.recent.lookup(c.srv.table, words)
 	if refusal := x.refusal(r, known); refusal != "" {
 		w.Error(refusal)
 		if !known {
@@ -26,7 +26,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		return w.Bytes(), nil
 	}
 	c.row = r
-	began := time.Since(x.began)
+	timing := x.recent.begin(r)
 	if r.has(write) {
 		x.wrote.Store(true)
 	}
@@ -45,7 +45,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		return nil, lua.ErrMemory
 	}
 	if err == nil {
-		x.note(r, time.Since(x.began)-began, false)
+		x.note(r, timing.end(), false)
 	}
 	return w.Bytes(), err
 }
@@ -117,6 +117,10 @@ func (x *interpreter) addKeys() error {
 		}
 	}
 	for i := range at.pos {
+		if key := c.Txn.Named(at.database(i), c.Args[at.pos[i]]); key >= 0 && !tracks && !c.Txn.Replicated() {
+			c.Keys = append(c.Keys, key)
+			continue
+		}
 		k := at.key(c.Args, i)
 		if tracks {
 			c.remember(k)

@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/ring"
 )
@@ -122,6 +125,17 @@ func (t *transaction) find(k *engine.Key) int {
 	return t.index.find(keys, k)
 }
 
+// Named returns the index of a key if it is one of the first few, or else -1. It is faster than hashing the name.
+func (t *transaction) Named(database uint8, name []byte) int {
+	const few = 8
+	for i := range min(len(t.eng.Keys), few) {
+		if k := &t.eng.Keys[i]; bytes.Equal(k.Name, name) && t.order.database(k.Space) == database {
+			return i
+		}
+	}
+	return -1
+}
+
 // Len returns the number of distinct keys.
 func (t *transaction) Len() int { return len(t.eng.Keys) }
 
@@ -140,7 +154,12 @@ func (t *transaction) HashAt(i int) (hash uint64, database uint8) {
 }
 
 // Mark notes key i for the caller of the transaction.
-func (t *transaction) Mark(i int) { t.marked = append(t.marked, i) }
+func (t *transaction) Mark(i int) {
+	const recent = 4 // a script may note the same few keys thousands of times
+	if !slices.Contains(t.marked[max(len(t.marked)-recent, 0):], i) {
+		t.marked = append(t.marked, i)
+	}
+}
 
 // Marked returns the keys that Mark has noted, in this order, until the next use.
 func (t *transaction) Marked() []int { return t.marked }
