@@ -25,6 +25,8 @@ type adminState struct {
 	replID  string      // master_replid in INFO
 	nodeID  string      // CLUSTER MYID
 
+	process atomic.Pointer[processMemory] // the last figures, or nil
+
 	// since holds the totals from which INFO counts. They are those of the start or of the last
 	// CONFIG RESETSTAT.
 	since atomic.Pointer[totals]

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -50,7 +51,8 @@ type infoWriter struct {
 	now  time.Time
 	view *Topology // nil on a standalone node
 	// mine are the slots of database 0 whose keys are shown.
-	mine *replica.SlotSet
+	mine   *replica.SlotSet
+	engine *engine.Stats // nil unless an earlier section has read them
 }
 
 // bytes writes a size twice: in bytes and in a readable form.

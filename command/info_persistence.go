@@ -20,7 +20,7 @@ func (w *infoWriter) persistence() {
 	w.Constants("rdb_current_bgsave_time_sec:-1")
 	w.Field("rdb_saves", v.done.Load())
 	w.Constants("rdb_last_cow_size:0 rdb_last_load_keys_expired:0 rdb_last_load_keys_loaded:0")
-	st := w.srv.store.Stats()
+	st := w.storeStats()
 	w.Field("aof_enabled", bit(w.srv.opt.Durable))
 	w.Field("aof_rewrite_in_progress", engineStat(st, "_rewrite_in_progress"))
 	w.Constants("aof_rewrite_scheduled:0 aof_last_rewrite_time_sec:-1 aof_current_rewrite_time_sec:-1")
@@ -38,6 +38,14 @@ func (w *infoWriter) persistence() {
 	w.bytes("rldb_disk_bytes", st.DiskBytes)
 	w.bytes("rldb_live_bytes", st.LiveBytes)
 	w.engineStats(st)
+}
+
+// storeStats returns the engine's statistics. All sections share one reading.
+func (w *infoWriter) storeStats() engine.Stats {
+	if w.engine != nil {
+		return *w.engine
+	}
+	return w.srv.store.Stats()
 }
 
 // engineStat returns the engine's statistic whose name ends in suffix, or 0 if there is none.

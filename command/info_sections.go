@@ -153,6 +153,7 @@ func (w *infoWriter) scripts() {
 func (w *infoWriter) memory() {
 	s := w.srv
 	m := s.memory()
+	w.engine = &m.engine
 	w.bytes("used_memory", m.used)
 	w.Metric("rldb_memory_used_bytes", "What maxmemory is held against: data and clients' buffers.", m.used)
 	w.bytes("used_memory_rss", m.rss)
@@ -231,7 +232,7 @@ func (w *infoWriter) replication() {
 
 func (w *infoWriter) cpu() {
 	user, system := cpuTime()
-	userText, systemText := fmt.Sprintf("%.6f", user.Seconds()), fmt.Sprintf("%.6f", system.Seconds())
+	userText, systemText := strconv.FormatFloat(user.Seconds(), 'f', 6, 64), strconv.FormatFloat(system.Seconds(), 'f', 6, 64)
 	w.Field("used_cpu_sys", systemText)
 	w.Field("used_cpu_user", userText)
 	w.Metric("rldb_process_cpu_seconds_total", "CPU time of the process.", user, "mode", "user")
@@ -274,7 +275,7 @@ func (w *infoWriter) database(d uint8, of *replica.SlotSet) (expiring int64) {
 		// The sum is modulo 2^64. The difference is small enough to be correct again.
 		ttl = max(0, (sum-expiring*store.Now(w.now))/expiring)
 	}
-	w.Field(fmt.Sprint("db", d), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, ttl))
+	w.Field("db"+strconv.Itoa(int(d)), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, ttl))
 	return expiring
 }
 

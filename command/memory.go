@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
@@ -59,28 +60,47 @@ type memoryStats struct {
 	dataset int64 // … keys and values
 	clients int64 // … clients' buffers
 	peak    int64 // highest value of used so far
-	rss     int64 // resident memory of the process
 	system  int64 // memory of the machine; 0: unknown
+
+	processMemory
+	engine engine.Stats
+}
+
+// processMemory is what the system and Go's runtime say about the process, in bytes.
+type processMemory struct {
+	read time.Time
+	rss  int64 // resident memory
 
 	// Go's heap, which does not contain the data of the memory engine: bytes in objects, bytes
 	// reserved for objects, and all memory of the runtime.
 	heapLive, heapUsed, mapped int64
+}
 
-	engine engine.Stats
+// processMemoryAge is the time for which a processMemory is used again. Redis reads its figures as often.
+const processMemoryAge = 100 * time.Millisecond
+
+// processMemory returns recent figures.
+func (s *Server) processMemory() processMemory {
+	if p := s.admin.process.Load(); p != nil && time.Since(p.read) < processMemoryAge {
+		return *p
+	}
+	p := processMemory{read: time.Now(), rss: residentBytes()}
+	figures := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/total:bytes"}}
+	metrics.Read(figures)
+	p.heapLive = int64(figures[0].Value.Uint64())
+	p.heapUsed = p.heapLive + int64(figures[1].Value.Uint64())
+	p.mapped = int64(figures[2].Value.Uint64())
+	s.admin.process.Store(&p)
+	return p
 }
 
 func (s *Server) memory() memoryStats {
 	m := memoryStats{engine: s.store.Stats(), clients: s.front.ClientMemory()}
-	m.rss, m.system = residentBytes(), systemBytes()
+	m.processMemory, m.system = s.processMemory(), systemBytes()
 	m.used = s.dataMemory() + m.clients
 	m.dataset = min(m.engine.LiveBytes, m.used)
 	m.peak = s.admin.rates.seen(m.used)
-	figures := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"},
-		{Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/total:bytes"}}
-	metrics.Read(figures)
-	m.heapLive = int64(figures[0].Value.Uint64())
-	m.heapUsed = m.heapLive + int64(figures[1].Value.Uint64())
-	m.mapped = int64(figures[2].Value.Uint64())
 	return m
 }
 
@@ -205,10 +225,12 @@ func cmdMemoryDoctor(c *call) {
 // cmdMemoryPurge starts a garbage collection, which takes time. It runs in the background, only one
 // at a time.
 func cmdMemoryPurge(c *call) {
-	if busy := &c.srv.admin.purging; !busy.Swap(true) {
+	srv := c.srv
+	if busy := &srv.admin.purging; !busy.Swap(true) {
 		go func() {
 			defer busy.Store(false)
 			debug.FreeOSMemory()
+			srv.admin.process.Store(nil)
 		}()
 	}
 	c.W.OK()

@@ -71,9 +71,20 @@ func appendValue(b []byte, value any) []byte {
 	case bool:
 		return strconv.AppendInt(b, int64(number(v)), 10)
 	case string:
-		return append(b, oneLine.Replace(v)...)
+		return appendLine(b, v)
 	}
-	return append(b, oneLine.Replace(fmt.Sprint(value))...)
+	return appendLine(b, fmt.Sprint(value))
+}
+
+// appendLine appends a text with spaces in place of its line ends.
+func appendLine(b []byte, text string) []byte {
+	b = append(b, text...)
+	for i := len(b) - len(text); i < len(b); i++ {
+		if b[i] == '\r' || b[i] == '\n' {
+			b[i] = ' '
+		}
+	}
+	return b
 }
 
 // Constants reports fields that only INFO shows, and that never change. text has them as name:value, with one space
@@ -136,7 +147,6 @@ func (r *Report) Histogram(
 }
 
 var (
-	oneLine     = strings.NewReplacer("\r", " ", "\n", " ")
 	escapeHelp  = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
 	escapeLabel = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 )
@@ -150,8 +160,8 @@ func (r *Report) sample(name, kind, help, suffix string, value float64, labels [
 		fmt.Fprintf(f, "# HELP %s %s\n# TYPE %s %s\n", name, escapeHelp.Replace(help), name, kind)
 	}
 	var pairs []string
-	for pair := range slices.Chunk(labels, 2) {
-		pairs = append(pairs, pair[0]+`="`+escapeLabel.Replace(pair[1])+`"`)
+	for i := 0; i < len(labels); i += 2 {
+		pairs = append(pairs, labels[i]+`="`+escapeLabel.Replace(labels[i+1])+`"`)
 	}
 	f.WriteString(name + suffix)
 	if len(pairs) > 0 {
