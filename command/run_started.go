@@ -111,10 +111,23 @@ func (x *started) prepare() {
 	c := &x.call
 	c.inCluster(&x.request, x, x, c.flags())
 	x.request.Overwrite = c.row.isOverwrite(c.Args)
+	x.request.Skims = c.skims()
 	if c.batch != nil && c.batch.multiSlot != notMultiSlot {
 		x.request.Parts = x
 		x.parts.open.Store(1)
 	}
+}
+
+// skims reports whether the call's commands read only parts of values, or none.
+func (c *call) skims() bool {
+	if c.batch == nil {
+		return c.row.skims()
+	}
+	return !slices.ContainsFunc(c.batch.commands, func(b batchCommand) bool { return !b.row.skims() })
+}
+
+func (r *row) skims() bool {
+	return r.has(readonly) && (r.has(partial) || r.has(metaOnly) && r.reads == nil)
 }
 
 // flags returns those of the call's commands.

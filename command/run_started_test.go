@@ -461,3 +461,16 @@ func TestStoreErrors(t *testing.T) {
 		}
 	}
 }
+
+// TestRowsThatSkim checks that no command skims if it replies a whole value.
+func TestRowsThatSkim(t *testing.T) {
+	n := startNode(t)
+	for name, want := range map[string]bool{
+		"getbit": true, "strlen": true, "ttl": true, "exists": true,
+		"get": false, "mget": false, "dump": false, "setbit": false, "del": false,
+	} {
+		if n.srv.table.find([]byte(name)).skims() != want {
+			t.Errorf("%s skims: %v", name, !want)
+		}
+	}
+}

@@ -117,6 +117,8 @@ type Call struct {
 	// Overwrite says that the step does not depend on the old values, not even on whether there are any (SET without
 	// options, MSET).
 	Overwrite bool
+	// Skims says that the step reads only parts of values, or none (GETBIT, TTL): see replica.Records.Skim.
+	Skims bool
 	// Parts is nil, unless the call stands for commands of one key each: plain reads, or overwrites, or an ExactBatch.
 	// These keys may be in any slots. The commands that need nothing unusual end with this call, which has no error of
 	// its own.

@@ -70,6 +70,9 @@ func (c *Coordinator) startQuickRead(x *Call, r route) bool {
 	c.begin()
 	q.records.Reset(c.store, replica.Read, q)
 	q.records.KeysOf(t)
+	if x.Skims {
+		q.records.Skim()
+	}
 	var queued keySet
 	for i := range t.Len() {
 		if c.queues.queued(t.KeyAt(i)) {

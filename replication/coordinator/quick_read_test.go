@@ -59,3 +59,35 @@ func TestLargeWriteCopiesNoValue(t *testing.T) {
 		t.Errorf("a quick write allocates %d bytes, and a general one %d", quick, general)
 	}
 }
+
+// TestSkimsComputeNoChecksum checks which reads notice a damaged value. Those that do repair it.
+func TestSkimsComputeNoChecksum(t *testing.T) {
+	for _, x := range []struct {
+		size                  int
+		skims, known, notices bool
+	}{
+		{size: 10_000, skims: true},
+		{size: 10_000, notices: true},
+		{size: 100, skims: true, notices: true},
+		{size: 10_000, skims: true, known: true, notices: true},
+	} {
+		s := newSim(t, 1, three)
+		value := strings.Repeat("v", x.size)
+		s.mustSet(0, "k", value)
+		s.run()
+		s.nodes[0].spoil("k")
+		if x.known {
+			s.nodes[0].whole("k")
+		}
+		var got string
+		s.must(func(done func(error)) {
+			s.nodes[0].start([]string{"k"}, replica.Read, Call{Skims: x.skims}, func(t *replica.Txn) {
+				v, _ := t.Get(0)
+				got = string(v)
+			}, done)
+		})
+		if len(got) != x.size || (got == value) != x.notices {
+			t.Errorf("%+v: the read has %d bytes, and they are right: %v", x, len(got), got == value)
+		}
+	}
+}

@@ -27,6 +27,7 @@ type Records struct {
 	recs        []rec
 	bytes       []byte // records encoded by Put
 
+	skims  bool // see Skim
 	inside bool // it belongs to the Store itself, so a seal does not stop it
 	// Why Decide did not call the step, or how the engine failed.
 	unhashed bool     // a hash is needed that only the value gives
@@ -74,6 +75,7 @@ func (r *Records) Reset(s *Store, mode engine.Mode, step RecordStep) {
 	r.step = step
 	r.mode = mode
 	r.inside = false
+	r.skims = false
 	r.found = r.found[:0]
 	r.recs = r.recs[:0]
 	r.unhashed = false
@@ -88,6 +90,10 @@ func (r *Records) KeysOf(t *Txn) {
 		r.eng.Keys = append(r.eng.Keys, r.order.stored(t.KeyAt(i)))
 	}
 }
+
+// Skim says that the step reads only parts of values, or none. Versioned then does not compute the checksum of a large
+// value, unless that is known to be damaged. The engine still checks what it reads from a disk.
+func (r *Records) Skim() { r.skims = true }
 
 // Trim releases the memory of values after the end of the transaction. Its results and keys remain.
 func (r *Records) Trim() {
@@ -127,7 +133,8 @@ func (r *Records) Versioned(i int) (*record.Versioned, error) {
 	x, old := &r.recs[i], &r.eng.Old[i]
 	if x.state == unread && old.Found {
 		err := x.versioned.Decode(r.value(i))
-		if err == nil {
+		skim := r.skims && len(r.value(i)) >= leastParts && !r.store.damaged.has(&r.eng.Keys[i])
+		if err == nil && !skim {
 			err = x.versioned.Verify()
 		}
 		if err != nil {
@@ -138,7 +145,9 @@ func (r *Records) Versioned(i int) (*record.Versioned, error) {
 		if x.hash == 0 {
 			x.hash = x.versioned.Vector.Hash()
 		}
-		r.store.intact(&r.eng.Keys[i])
+		if !skim {
+			r.store.intact(&r.eng.Keys[i])
+		}
 	}
 	if x.state == unreadable {
 		return nil, fmt.Errorf("%w: the record of a key in slot %d", engine.ErrCorrupt, r.eng.Keys[i].Slot)
