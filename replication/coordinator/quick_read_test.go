@@ -60,6 +60,12 @@ func TestLargeWriteCopiesNoValue(t *testing.T) {
 	}
 }
 
+// firstRecord is a step that reads a record, so that the store learns of its damage.
+type firstRecord struct{}
+
+func (firstRecord) Decide(r *replica.Records) { _, _ = r.Versioned(0) }
+func (firstRecord) Done(*replica.Records)     {}
+
 // TestSkimsComputeNoChecksum checks which reads notice a damaged value. Those that do repair it.
 func TestSkimsComputeNoChecksum(t *testing.T) {
 	for _, x := range []struct {
@@ -77,7 +83,10 @@ func TestSkimsComputeNoChecksum(t *testing.T) {
 		s.run()
 		s.nodes[0].spoil("k")
 		if x.known {
-			s.nodes[0].whole("k")
+			var r replica.Records
+			r.Reset(s.nodes[0].store, replica.Read, firstRecord{})
+			r.Key(replica.KeyOf([]byte("k")))
+			s.nodes[0].store.DoRecords(&r)
 		}
 		var got string
 		s.must(func(done func(error)) {
