@@ -2,6 +2,7 @@ package bitcask
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"math/rand/v2"
 	"strings"
@@ -60,6 +61,42 @@ func TestDeletedKeyStaysDeleted(t *testing.T) {
 	want(t, e, "key", "")
 	want(t, e, "other", "stays")
 	want(t, e, "more", "stays")
+	must(t, e.Close())
+}
+
+// countedReads counts the bytes that are read.
+type countedReads struct {
+	io.ReaderAt
+	bytes int
+}
+
+func (r *countedReads) ReadAt(b []byte, off int64) (int, error) {
+	r.bytes += len(b)
+	return r.ReaderAt.ReadAt(b, off)
+}
+
+// TestLargeDeadValuesAreNotRead scans a segment as a merge does.
+func TestLargeDeadValuesAreNotRead(t *testing.T) {
+	o := quiet(newMemFS())
+	o.SegmentBytes = 16 << 20
+	e := open(t, o)
+	const size = 100 << 10
+	for range 30 {
+		must(t, set(e, "key", strings.Repeat("x", size)))
+	}
+	must(t, e.Flush())
+	s := e.segments.ordered()[0]
+	sc, file, live := s.scanner(), &countedReads{ReaderAt: s.file}, 0
+	sc.file, sc.skip = file, s.dead.has
+	for it, ok, err := sc.next(); ok; it, ok, err = sc.next() {
+		must(t, err)
+		if it.kind == kindPut && it.state == intact && !it.skipped {
+			live++
+		}
+	}
+	if live != 1 || file.bytes > 2*windowSize {
+		t.Errorf("%d values are live, and %d bytes were read", live, file.bytes)
+	}
 	must(t, e.Close())
 }
 

@@ -51,9 +51,15 @@ type scanner struct {
 
 	window []byte // the bytes of the file from start on
 	start  int64
+	sparse bool // the last item was a large value that was skipped
 }
 
-const windowSize = 256 << 10
+const (
+	windowSize = 256 << 10
+	// After skipping sparseSkip bytes or more, the scanner reads only sparseWindow, because it may skip the next value too.
+	sparseSkip   = 16 << 10
+	sparseWindow = 512
+)
 
 // scanner returns a scanner for the segment.
 func (s *segment) scanner() *scanner {
@@ -85,7 +91,11 @@ func (s *scanner) peek(off int64, n int) ([]byte, error) {
 	if off >= s.start && off+int64(n) <= s.start+int64(len(s.window)) {
 		return s.window[off-s.start:][:n], nil
 	}
-	want := int(min(int64(max(n, windowSize)), s.size-off))
+	window := windowSize
+	if s.sparse {
+		window = sparseWindow
+	}
+	want := int(min(int64(max(n, window)), s.size-off))
 	if cap(s.window) < want {
 		s.window = make([]byte, want)
 	}
@@ -110,6 +120,7 @@ func (s *scanner) next() (it item, ok bool, err error) {
 	}
 	it = item{off: s.off, end: s.size, state: unreadable}
 	h, valid, err := s.head(s.off)
+	s.sparse = false
 	switch {
 	case err != nil:
 		return it, false, err
@@ -122,7 +133,7 @@ func (s *scanner) next() (it item, ok bool, err error) {
 		it.entryHead, it.end = h, s.off+h.size()
 		it.skipped = h.kind == kindPut && s.skip != nil && s.skip(s.off)
 		if it.skipped {
-			it.state = intact
+			it.state, s.sparse = intact, h.size() >= sparseSkip
 			break
 		}
 		it.state, err = s.body(&it)
