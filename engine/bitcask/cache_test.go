@@ -119,6 +119,31 @@ func TestPrefetchedDamage(t *testing.T) {
 	must(t, e.Close())
 }
 
+// TestPrefetchPauses: prefetching pauses while it finds nothing to read, until a transaction reads a file.
+func TestPrefetchPauses(t *testing.T) {
+	e := open(t, quiet(newMemFS()))
+	keys := []engine.Key{placeOf("a").Key("a"), placeOf("b").Key("b")}
+	prefetched := func() bool {
+		for range maxInVain {
+			e.Prefetch(keys, engine.Read)
+		}
+		return e.cache.bytes() > 0
+	}
+	prefetched()
+	for _, name := range []string{"a", "b", "c"} {
+		must(t, set(e, name, "value"))
+	}
+	must(t, e.Flush())
+	if prefetched() {
+		t.Error("prefetching has not paused")
+	}
+	want(t, e, "c", "value")
+	if !prefetched() {
+		t.Error("prefetching has not resumed")
+	}
+	must(t, e.Close())
+}
+
 // TestNeighboursAreReadTogether: one read serves keys that were written one after the other, also with missing keys between.
 func TestNeighboursAreReadTogether(t *testing.T) {
 	fs := newMemFS()

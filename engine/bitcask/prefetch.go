@@ -2,6 +2,7 @@ package bitcask
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/rldb/rldb/engine"
 )
@@ -12,6 +13,9 @@ import (
 const (
 	maxPrefetchers = 8  // as many as there are connection loops
 	prefetchKeys   = 64 // entries that are read at once
+	// maxInVain is the number of prefetches in a row that find nothing to read, after which there are none until a
+	// transaction reads a file. Each looks its keys up once more, which is wasted while all values are resident.
+	maxInVain = 16
 )
 
 // prefetcher reads the entries of several keys at once.
@@ -28,6 +32,8 @@ type prefetcher struct {
 
 // prefetchers lends prefetchers.
 type prefetchers struct {
+	inVain atomic.Int32 // see maxInVain
+
 	mu     sync.Mutex // guards the fields below
 	spare  []*prefetcher
 	made   int
@@ -55,6 +61,13 @@ func (l *prefetchers) take(e *Engine) *prefetcher {
 	return &prefetcher{e: e, batch: b, room: make([]byte, 0, prefetchKeys*cachedEntry)}
 }
 
+// needed says that a value was not in memory.
+func (l *prefetchers) needed() {
+	if l.inVain.Load() != 0 { // a store is more expensive than a load
+		l.inVain.Store(0)
+	}
+}
+
 func (l *prefetchers) giveBack(p *prefetcher) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -78,7 +91,7 @@ func (l *prefetchers) close() {
 // the transactions will read values, it also reads those that are in the page cache.
 func (e *Engine) Prefetch(keys []engine.Key, mode engine.Mode) {
 	e.index.Prefetch(keys, mode)
-	if mode == engine.MetaOnly || len(keys) < 2 || e.opts.CacheBytes < 0 || e.closed.Load() {
+	if mode == engine.MetaOnly || len(keys) < 2 || e.opts.CacheBytes < 0 || e.closed.Load() || e.prefetchers.inVain.Load() >= maxInVain {
 		return
 	}
 	p := e.prefetchers.take(e)
@@ -102,6 +115,11 @@ func (p *prefetcher) read(keys []engine.Key) {
 	p.txn.Keys, p.txn.Mode, p.txn.Step = keys, engine.Read, p
 	p.e.index.Try(&p.txn)
 	p.txn.Keys = nil
+	if len(p.reads) == 0 {
+		p.e.prefetchers.inVain.Add(1)
+		return
+	}
+	p.e.prefetchers.needed()
 	if len(p.reads) > 1 {
 		p.batch.ReadCached(p.reads)
 	}

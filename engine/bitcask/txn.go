@@ -270,6 +270,9 @@ func (o *op) look(i int, old *engine.Entry) {
 	default:
 		s.refs.Add(1)
 		v.segment, o.missing = s, true
+		if putSize(nameSize(&o.t.Keys[i]), loc.value) <= cachedEntry {
+			o.e.prefetchers.needed()
+		}
 		return
 	}
 	o.t.Old[i].Value = v.value
