@@ -180,12 +180,51 @@ func TestWaitingForOneKey(t *testing.T) {
 			}
 		}
 	})
-	p.send("GET b", "GET a", "SET a 1", "GET c", "PING")
+	p.send("GET b", "GET a", "SET a 1", "GET a", "SET a 2", "GET c", "PING")
 	eventually(t, "both reads are under way", func() bool { return f.began() == 2 })
 	close(a)
-	eventually(t, "what is behind went on", func() bool { return f.began() == 4 })
+	eventually(t, "what is behind went on", func() bool { return f.began() == 6 })
 	close(b)
-	p.want("$-1\r\n", "$-1\r\n", "+OK\r\n", "$-1\r\n", "+PONG\r\n")
+	p.want("$-1\r\n", "$-1\r\n", "+OK\r\n", "$1\r\n1\r\n", "+OK\r\n", "$-1\r\n", "+PONG\r\n")
+}
+
+// TestCommandsWaitBehindTheirKeys checks that a pipeline goes on while commands wait for the previous one on their key,
+// and that nothing overtakes these.
+func TestCommandsWaitBehindTheirKeys(t *testing.T) {
+	for _, tt := range []struct {
+		commands, replies []string
+		running           string
+	}{
+		{
+			[]string{"SET a 1", "GET a", "DEL a", "SET b 2", "GET b", "DEL b", "GET c"},
+			[]string{"+OK", "$1\r\n1", ":1", "+OK", "$1\r\n2", ":1", "$-1"}, "metaOnly a; metaOnly b; read c",
+		},
+		{ // the coordinator would keep the last two writes in order, but has not got the first of them
+			[]string{"SET a 1", "INCR a", "GET b", "SET a 7", "GET c", "GET a"},
+			[]string{"+OK", ":2", "$-1", "+OK", "$-1", "$1\r\n7"}, "metaOnly a; read b",
+		},
+		{ // too long a chain
+			[]string{"GET a", "SET a 1", "GET a", "SET a 2", "GET c"},
+			[]string{"$-1", "+OK", "$1\r\n1", "+OK", "$-1"}, "read a",
+		},
+	} {
+		n, f, _ := startCopies(t)
+		p, open := n.dial(), make(chan struct{})
+		f.set(func() { f.hold = func(*coordinator.Call) { <-open } })
+		p.send(tt.commands...)
+		eventually(t, "the first commands are under way", func() bool { return f.began() > strings.Count(tt.running, ";") })
+		n.dial().do("PING")
+		if got := f.takeCalls(); got != tt.running {
+			t.Errorf("the running calls are %q, want %q", got, tt.running)
+		}
+		close(open)
+		for _, reply := range tt.replies {
+			p.want(reply + "\r\n")
+		}
+		if got := f.takeCalls(); strings.Contains(got, "known") {
+			t.Errorf("a command has reused the result of another kind: %q", got)
+		}
+	}
 }
 
 // TestDecidedAgain checks that a command that is decided several times replies and changes data

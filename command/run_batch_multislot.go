@@ -64,7 +64,7 @@ func (w *worker) gatherMultiSlot(c *call) {
 		size += wordBytes(a.cmds[i])
 		if h.multiSlot != b.multiSlot || !h.batchable || size > maxArgBytes || !here ||
 			h.row.has(noTouch) != c.row.has(noTouch) || h.row.has(denyoom) && !c.row.has(denyoom) ||
-			f.conflicts(h.key.Hash, noOverlap, false, false) {
+			f.conflicts(h.key.Hash, noOverlap, false) {
 			break
 		}
 		b.add(h.row, a.cmds[i], &h.key)

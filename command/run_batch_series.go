@@ -180,7 +180,7 @@ func (c *call) mayRunHere(runner seriesRunner) bool {
 // hasRoomFor reports whether a transaction of a series may run beside the running commands.
 func (f *inflight) hasRoomFor(t *replica.Txn) bool {
 	for i := range t.Len() {
-		if hash, _ := t.HashAt(i); f.conflicts(hash, writing, false, false) {
+		if hash, _ := t.HashAt(i); f.conflicts(hash, writing, false) {
 			return false
 		}
 	}

@@ -40,8 +40,8 @@ func (s *Server) overlapOf(r *row) overlapKind {
 //
 // In a cluster, only the order for each key is kept, as between the nodes. Reads and writes of
 // different keys may overlap. So may writes of one key, which the coordinator executes in order.
-// The exception is a write that reads the key and follows one that does not. A read of a single key
-// follows the previous one: see follow.
+// The exception is a write that reads the key and follows one that does not. A command with a single
+// key need not stall the session while it waits: see toFollow.
 type inflight struct {
 	kind      overlapKind // of all of them, on a standalone node
 	keys      []pendingKey
@@ -62,7 +62,8 @@ type pendingKey struct {
 	// reissue it with a later timestamp, so a command that reads the key must wait.
 	overwrite bool
 	multiSlot multiSlotKind // of its batch
-	leads     bool          // it is a read of only this key, in a cluster, which another one can follow
+	leads     bool          // it has only this key, in a cluster, and ends after all earlier commands on it
+	follows   bool          // it may not have reached the coordinator yet
 	of        *started
 }
 
@@ -98,7 +99,6 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 	if len(f.keys) == 0 {
 		return 0, false
 	}
-	follows := kind == reading && t.Len() == 1
 	var running hashFilter
 	if t.Len() > 1 {
 		for i := range f.keys {
@@ -106,8 +106,7 @@ func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool)
 		}
 	}
 	for i := range t.Len() {
-		if hash, _ := t.HashAt(i); (t.Len() == 1 || running.mayHave(hash)) && f.conflicts(hash, kind, overwrite, follows) {
-			f.avoidBatch(hash, kind)
+		if hash, _ := t.HashAt(i); (t.Len() == 1 || running.mayHave(hash)) && f.conflicts(hash, kind, overwrite) {
 			return hash, true
 		}
 	}
@@ -135,19 +134,20 @@ func (f *inflight) avoidBatch(hash uint64, kind overlapKind) {
 
 // conflicts reports whether a command must wait for a running command on the key with the given
 // hash.
-func (f *inflight) conflicts(hash uint64, kind overlapKind, overwrite, follows bool) bool {
+func (f *inflight) conflicts(hash uint64, kind overlapKind, overwrite bool) bool {
 	for i := range f.keys {
-		a := &f.keys[i]
-		if a.hash != hash {
-			continue
-		}
-		inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite) || follows && a.leads
-		// The parts of a multi-slot batch may start late. Only the log of a slot keeps later commands behind them.
-		if !inOrder || a.multiSlot == plainWrite || a.multiSlot == exactWrite && overwrite {
+		if a := &f.keys[i]; a.hash == hash && (a.follows || !a.admits(kind, overwrite)) {
 			return true
 		}
 	}
 	return false
+}
+
+// admits reports whether the coordinator keeps a later command on the key behind this one.
+func (a *pendingKey) admits(kind overlapKind, overwrite bool) bool {
+	inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite)
+	// The parts of a multi-slot batch may start late. Only the log of a slot keeps later commands behind them.
+	return inOrder && a.multiSlot != plainWrite && (a.multiSlot != exactWrite || !overwrite)
 }
 
 // wait makes the session's next command wait for one key, or for all running commands if hash is 0.
@@ -156,19 +156,33 @@ func (f *inflight) wait(hash uint64) resp.Verdict {
 	return resp.Stall
 }
 
-// lastRead returns the last running read of only this key, in a cluster.
-func (f *inflight) lastRead(hash uint64) *started {
-	for i := len(f.keys) - 1; i >= 0; i-- {
-		if a := &f.keys[i]; a.hash == hash && a.leads {
-			return a.of
+// maxChain bounds the commands on a key that follow one another, unless they are reads. Each takes a round trip. If the
+// session waits instead, the next ones may share one.
+const maxChain = 3
+
+// toFollow returns the running command at whose end a command with a single key can start, while the session goes on.
+// So the round trips of different keys share their messages. It returns nil if the session must wait.
+func (f *inflight) toFollow(hash uint64, kind overlapKind, overwrite bool) *pendingKey {
+	last, n := f.last(hash)
+	if !last.leads || last.admits(kind, overwrite) || n >= maxChain && (kind != reading || last.kind != reading) {
+		return nil
+	}
+	return last
+}
+
+// last returns the last running command on a key, and their number.
+func (f *inflight) last(hash uint64) (last *pendingKey, n int) {
+	for i := range f.keys {
+		if a := &f.keys[i]; a.hash == hash {
+			last, n = a, n+1
 		}
 	}
-	return nil
+	return last, n
 }
 
 // admit adds a command to the running ones. It returns false if the session must wait for the
-// command instead.
-func (cl *client) admit(x *started) bool {
+// command instead. follows says that it starts at the end of another one.
+func (cl *client) admit(x *started, follows bool) bool {
 	f, c := &cl.inflight, &x.call
 	n, kind := c.Txn.Len(), c.srv.overlapOf(c.row)
 	if kind == noOverlap || n == 0 || len(f.keys)+n > min(n*maxInflight, maxInflightKeys) || wordBytes(c.Args) > maxArgBytes || c.row.large(c.Args) ||
@@ -176,8 +190,11 @@ func (cl *client) admit(x *started) bool {
 		return false
 	}
 	f.kind = kind
-	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.Args), of: x}
-	a.leads = c.srv.coordinator != nil && kind == reading && n == 1
+	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.Args), follows: follows, of: x}
+	if c.srv.coordinator != nil && n == 1 {
+		hash, _ := c.Txn.HashAt(0)
+		a.leads = follows || !f.conflicts(hash, noOverlap, false)
+	}
 	if c.batch != nil {
 		a.multiSlot = c.batch.multiSlot
 	}
@@ -193,7 +210,7 @@ func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
 	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
 	f.replied(size)
-	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false, false)) {
+	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false)) {
 		f.queued = false
 		cl.s.Resume()
 	}

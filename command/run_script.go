@@ -241,7 +241,7 @@ func inTransaction(run handler) handler {
 			c.wk.tried(c, c.from)
 		} else {
 			c.W.Truncate(c.from)
-			c.wk.start(c)
+			c.wk.start(c, nil)
 		}
 	}
 }

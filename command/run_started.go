@@ -33,7 +33,7 @@ type started struct {
 	events    events
 	overlaps  bool                    // the session continues meanwhile with commands that may overlap
 	request   coordinator.Call        // in a cluster
-	next      atomic.Pointer[started] // the read that follows this one; the command itself after its end
+	next      atomic.Pointer[started] // the command that follows this one; the command itself after its end
 	arrival   uint64                  // number of the session's input that contained the command
 	reuses    bool                    // this read may use the result of the previous one
 	ended     func() bool             // the method value of finish, created once
@@ -81,11 +81,16 @@ const (
 	keepWords   = 128
 )
 
-// start starts a command that Store.Try refused, or that Copies must run.
-func (w *worker) start(c *call) {
+// start starts a command that Store.Try refused, or that Copies must run. It begins at the end of another one, unless
+// that is nil.
+func (w *worker) start(c *call, after *pendingKey) {
 	x := w.newStarted(c)
-	before := x.before()
-	x.overlaps = c.cl.admit(x)
+	var before *started
+	if after != nil {
+		before = after.of
+		x.reuses = after.kind == reading && w.srv.overlapOf(c.row) == reading
+	}
+	x.overlaps = c.cl.admit(x, before != nil)
 	x.later = c.s.Later(!x.overlaps)
 	x.later.Then(x.ended)
 	x.call.W = x.later.Writer()
@@ -138,30 +143,23 @@ func (c *call) flags() flag {
 	return c.row.flags
 }
 
-// before returns the client's last read of the same single key, if it is still running.
-func (x *started) before() *started {
-	if f := &x.call.cl.inflight; len(f.keys) > 0 && x.call.srv.coordinator != nil && x.txn.Len() == 1 {
-		return f.lastRead(x.txn.KeyAt(0).Hash)
-	}
-	return nil
-}
-
-// follow lets a read start after the previous read of the key has ended, so that a client never
-// sees an older value after a newer one. If both arrived before the first one started, they share
-// its result. It returns false if the previous read has ended or does not exist.
+// follow lets a command start after the previous one on its key has ended. So a client never sees an
+// older value after a newer one. If both are reads that arrived before the first one started, they share
+// its result. It returns false if the previous command has ended or does not exist.
 func (x *started) follow(before *started) bool {
 	if before == nil {
 		return false
 	}
-	x.reuses = before.arrival == x.arrival && before.request.Quorum == x.request.Quorum
+	x.reuses = x.reuses && before.arrival == x.arrival && before.request.Quorum == x.request.Quorum
 	return before.next.CompareAndSwap(nil, x)
 }
 
-// proceed starts a read after the one that it follows has ended.
-func (x *started) proceed(found coordinator.Found) {
+// proceed starts a command after the one that it follows has ended at a time.
+func (x *started) proceed(found coordinator.Found, at time.Time) {
 	if x.reuses {
 		x.request.Known = found
 	}
+	x.startedAt = at
 	x.call.srv.coordinator.Start(&x.request)
 }
 
@@ -353,11 +351,11 @@ func (x *started) leave() {
 	if x.kept != nil {
 		x.kept.Release()
 	}
-	next, found := x.next.Swap(x), x.request.Found
+	next, found, at := x.next.Swap(x), x.request.Found, x.endedAt
 	x.later.Done()
 	srv.inFlight.Done()
 	if next != nil {
-		next.proceed(found)
+		next.proceed(found, at)
 	}
 }
 

@@ -335,8 +335,15 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
 	}
+	var before *pendingKey
 	if f := &c.cl.inflight; len(f.keys) > 0 {
-		if hash, yes := f.blockingKey(c.Txn, w.srv.overlapOf(c.row), w.srv.overwrites(c.row, c.Args)); yes {
+		kind, overwrite := w.srv.overlapOf(c.row), w.srv.overwrites(c.row, c.Args)
+		hash, blocked := f.blockingKey(c.Txn, kind, overwrite)
+		if blocked && c.Txn.Len() == 1 {
+			before = f.toFollow(hash, kind, overwrite)
+		}
+		if blocked && before == nil {
+			f.avoidBatch(hash, kind)
 			return f.wait(hash)
 		}
 	}
@@ -345,7 +352,7 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 		w.tried(c, c.from)
 	} else {
 		c.W.Truncate(c.from) // the handler may have replied before it had to wait
-		w.start(c)
+		w.start(c, before)
 	}
 	return resp.Done
 }
