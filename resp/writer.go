@@ -44,7 +44,7 @@ func (w *Writer) Truncate(n int) { w.buf = w.buf[:n] }
 // Hoist moves all bytes after offset from to offset mark. It is for the head of a reply that is
 // known only after the body is written.
 func (w *Writer) Hoist(mark, from int) {
-	head := append([]byte(nil), w.buf[from:]...)
+	head := append(make([]byte, 0, 32), w.buf[from:]...)
 	copy(w.buf[mark+len(head):], w.buf[mark:from])
 	copy(w.buf[mark:], head)
 }
@@ -164,8 +164,8 @@ func (w *Writer) largeBulk(b []byte) {
 	w.buf = append(w.buf, '$')
 	w.buf = strconv.AppendInt(w.buf, int64(len(b)), 10)
 	w.buf = append(w.buf, '\r', '\n')
-	for part := range slices.Chunk(b, copyStep) {
-		w.buf = appendPart(w.buf, part)
+	for ; len(b) > 0; b = b[min(len(b), copyStep):] { // with an iterator, callers of Bulk would have to allocate b
+		w.buf = appendPart(w.buf, b[:min(len(b), copyStep)])
 	}
 	w.buf = append(w.buf, '\r', '\n')
 }
