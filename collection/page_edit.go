@@ -15,15 +15,14 @@ func (x *item) size() int {
 	return lengthSize(len(x.key)) + lengthSize(len(x.value)) + len(x.key) + len(x.value)
 }
 
-// items returns all items.
-func (p *page) items() []item { return p.itemsIn(nil) }
+// items returns all items, with room for more. The slice is valid until the next call for a page of the collection.
+func (p *page) items(more int) []item { return p.appendItems(p.mem.takeItems(p.len() + more)) }
 
-// itemsIn is items in the memory of a slice. There is room for one more.
-func (p *page) itemsIn(items []item) []item {
-	items = slices.Grow(items[:0], p.len()+1)[:p.len()]
-	off := pageHead
-	for i := range items {
-		items[i].key, items[i].value, off = p.item(off)
+func (p *page) appendItems(items []item) []item {
+	for n, off := p.len(), pageHead; n > 0; n-- {
+		items = append(items, item{})
+		x := &items[len(items)-1]
+		x.key, x.value, off = p.item(off)
 	}
 	return items
 }
@@ -119,7 +118,7 @@ func (p *page) reset(b []byte, mem *arena) { *p = page{b: b, mem: mem, text: p.t
 func (p *page) insert(off int, key, value []byte) {
 	n := p.len()
 	if !p.fits(key, value) {
-		items := slices.Insert(p.items(), p.index(off), item{key: key, value: value})
+		items := slices.Insert(p.items(1), p.index(off), item{key: key, value: value})
 		p.b, p.own = pack(p.mem, p.b[0]&pageFlags, items), true
 		return
 	}

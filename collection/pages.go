@@ -22,6 +22,7 @@ type pages struct {
 	name    uint64   // of the collection in store; 0 if its pages are in the body
 	pool    []*page  // memory for the first loaded pages
 	taken   []*page  // the first ones of pool, which are in use
+	unused  *page    // memory for a page beyond keepPages, or nil
 	order   []*page  // memory for changed
 	wanted  []uint64 // see want
 	stored  []Stored // memory for loadWanted
@@ -46,7 +47,12 @@ func (s *pages) reset() {
 func (s *pages) take(id uint64, b []byte) *page {
 	n := len(s.taken)
 	if n == keepPages {
-		return &page{id: id, b: b, mem: &s.mem}
+		p := s.unused
+		if p == nil {
+			p = new(page)
+		}
+		*p, s.unused = page{id: id, b: b, mem: &s.mem}, nil
+		return p
 	}
 	if n == len(s.pool) {
 		s.pool = append(s.pool, new(page))
@@ -57,6 +63,13 @@ func (s *pages) take(id uint64, b []byte) *page {
 	p.id = id
 	s.open.set(p)
 	return p
+}
+
+// leave says that the caller does not use a loaded page any more. Its bytes stay valid.
+func (s *pages) leave(p *page) {
+	if len(s.taken) == keepPages && p.id != 0 && s.open.find(p.id) != p { // so nobody else has got it
+		s.unused = p
+	}
 }
 
 // hashSize is the size of the separators of a tree by hash, in bytes.

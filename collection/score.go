@@ -35,7 +35,7 @@ func (t *tree) pad(member, score []byte) []byte {
 	if len(score) > width+mostPadded {
 		return score
 	}
-	i, items := p.index(t.at.off), p.items()
+	i, items := p.index(t.at.off), p.items(0)
 	wider := make([]byte, len(items)*len(score))
 	for j := range items {
 		copy(wider, items[j].value)
@@ -51,9 +51,11 @@ func readScore(b []byte) float64 {
 	if cap(b) >= 8 && len(b) <= 8 { // usually more of the page follows, which is masked
 		return math.Float64frombits(binary.BigEndian.Uint64(b[:8]) &^ (math.MaxUint64 >> (8 * len(b))))
 	}
-	var all [8]byte
-	copy(all[:], b)
-	return math.Float64frombits(binary.BigEndian.Uint64(all[:]))
+	var x uint64
+	for _, next := range b {
+		x = x<<8 | uint64(next)
+	}
+	return math.Float64frombits(x << (uint(8-len(b)) * 8))
 }
 
 const signBit = 1 << 63

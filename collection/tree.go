@@ -24,7 +24,8 @@ type tree struct {
 	n     int64 // number of items
 	at    place // where insert, replace and remove work
 
-	labeled  bool // new separators are labels
+	spare    []step // memory for the path of a walk
+	labeled  bool   // new separators are labels
 	expected expected
 }
 

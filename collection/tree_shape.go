@@ -117,9 +117,7 @@ type part struct {
 // divide returns the parts into which to split a page. There is only one if the separators of all
 // items are equal.
 func (t *tree) divide(p *page, w where) []part {
-	items, flags := p.itemsIn(t.pages.mem.items), t.flags
-	defer clear(items) // they would keep the page's memory alive
-	t.pages.mem.items = items
+	items, flags := p.items(0), t.flags
 	if p.has(branches) {
 		flags = branches | hasValues
 	} else if t.order == byHash {
@@ -230,7 +228,7 @@ func (t *tree) merge(s step) bool {
 	if len(a.b)+len(b.b) > t.limit(a)*3/4 {
 		return false
 	}
-	flags, items := t.flags, append(a.items(), b.items()...)
+	flags, items := t.flags, b.appendItems(a.items(b.len()))
 	if a.has(branches) {
 		flags = branches | hasValues
 		items[a.len()].key, _, _ = s.page.item(right)

@@ -4,7 +4,8 @@ import "encoding/binary"
 
 // walk calls f for the items from the i-th on, until it returns false.
 func (t *tree) walk(i int64, f func(key, value []byte) bool) {
-	var at place
+	at := t.borrowPlace()
+	defer t.returnPlace(&at)
 	var announced *page
 	for t.seek(&at, i); ; {
 		for at.off < len(at.leaf.b) {
@@ -14,6 +15,7 @@ func (t *tree) walk(i int64, f func(key, value []byte) bool) {
 			}
 			at.off = next
 		}
+		t.pages.leave(at.leaf)
 		if !t.next(&at) {
 			return
 		}
@@ -24,24 +26,33 @@ func (t *tree) walk(i int64, f func(key, value []byte) bool) {
 	}
 }
 
+// borrowPlace returns a place for a walk, during which the tree may be used in other ways.
+func (t *tree) borrowPlace() (at place) {
+	at.path, t.spare = t.spare, nil
+	return at
+}
+
+func (t *tree) returnPlace(at *place) { t.spare = at.path }
+
 // ahead announces the leaves that follow below the same branch.
 func (t *tree) ahead(at *place) {
 	s := t.pages
 	if s.name == 0 || s.store == nil {
 		return
 	}
-	var buffer [64]uint64
-	pages, above := buffer[:0], at.path[len(at.path)-1]
+	pages, above := s.wanted[:0], at.path[len(at.path)-1]
 	for off := above.off; off < len(above.page.b); {
 		id, _, next := above.page.child(off)
 		pages, off = append(pages, id), next
 	}
+	s.wanted = pages
 	s.store.Ahead(s.name, pages)
 }
 
 // walkBack calls f for the items from the i-th back to the first one, until it returns false.
 func (t *tree) walkBack(i int64, f func(key, value []byte) bool) {
-	var at place
+	at := t.borrowPlace()
+	defer t.returnPlace(&at)
 	var buffer [256]int
 	for i >= 0 {
 		t.seek(&at, i)

@@ -134,7 +134,7 @@ func (p *txnPages) read(id pageID) (b []byte, ref uint32, own bool) {
 
 // aheadFrom is Ahead for consecutive pages.
 func (p *txnPages) aheadFrom(name, first, last uint64) {
-	if p.trying { // it must not wait for a disk anyway
+	if p.trying { // as in Ahead
 		return
 	}
 	pages := make([]uint64, 0, last+1-first)
@@ -146,6 +146,9 @@ func (p *txnPages) aheadFrom(name, first, last uint64) {
 
 // Ahead implements collection.Pages.
 func (p *txnPages) Ahead(name uint64, pages []uint64) {
+	if p.trying { // it must not wait for a disk anyway
+		return
+	}
 	p.eng.Ahead(func(yield func(engine.Key) bool) {
 		var b [PageName]byte
 		for _, page := range pages {
