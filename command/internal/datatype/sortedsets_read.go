@@ -66,28 +66,40 @@ func rank(c *Call, rev bool) {
 // replyScored replies the first n members of all. Each score follows its member; in RESP3 the two
 // are an array of their own.
 func (c *Call) replyScored(n int64, all iter.Seq2[[]byte, float64], withScores bool) {
-	pairs := withScores && c.W.Proto() == 3
-	if withScores && !pairs {
-		c.W.Array(int(2 * n))
-	} else {
-		c.W.Array(int(n))
+	r := c.beginScored(n, withScores)
+	if n > 0 {
+		all(r.add)
 	}
-	if n <= 0 {
-		return
+}
+
+// scoredReply is an array of members that is being replied.
+type scoredReply struct {
+	c                 *Call
+	left              int64
+	withScores, pairs bool
+}
+
+// beginScored replies the head of an array of n members.
+func (c *Call) beginScored(n int64, withScores bool) scoredReply {
+	r := scoredReply{c, n, withScores, withScores && c.W.Proto() == 3}
+	if withScores && !r.pairs {
+		n *= 2
 	}
-	for member, score := range all {
-		if pairs {
-			c.W.Array(2)
-		}
-		c.W.Bulk(member)
-		if withScores {
-			c.replyFloat(score)
-		}
-		n--
-		if n == 0 {
-			return
-		}
+	c.W.Array(int(n))
+	return r
+}
+
+// add replies a member, and reports whether more must follow.
+func (r *scoredReply) add(member []byte, score float64) bool {
+	if r.pairs {
+		r.c.W.Array(2)
 	}
+	r.c.W.Bulk(member)
+	if r.withScores {
+		r.c.replyFloat(score)
+	}
+	r.left--
+	return r.left > 0
 }
 
 func cmdZRandMember(c *Call) {

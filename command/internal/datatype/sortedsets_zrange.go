@@ -32,7 +32,14 @@ func (r *zrange) run(c *Call) {
 	}
 	z := c.sortedSet(0)
 	s := r.span(z)
-	c.replyScored(s.len(), s.members(z, r.rev), r.withScores)
+	reply := c.beginScored(s.len(), r.withScores)
+	switch { // replyScored would allocate the iterators
+	case s.len() == 0:
+	case r.rev:
+		z.Back(s.to - 1)(reply.add)
+	default:
+		z.From(s.from)(reply.add)
+	}
 }
 
 func cmdZRangeStore(c *Call) {
