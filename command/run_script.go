@@ -176,7 +176,7 @@ func (c *call) finishScript(s *script, err error, mark int) {
 	if c.events != nil {
 		c.events.Own = len(c.events.List) // the changes before an error are kept
 	}
-	var failed *lua.Error
+	failed, _ := errors.AsType[*lua.Error](err)
 	switch {
 	case err == nil:
 		c.Failed = bytes.HasPrefix(c.W.Bytes()[mark:], []byte("-"))
@@ -187,7 +187,7 @@ func (c *call) finishScript(s *script, err error, mark int) {
 		c.W.Truncate(mark)
 	case errors.Is(err, errChangesLost):
 		c.loseChanges(mark)
-	case errors.As(err, &failed):
+	case failed != nil:
 		c.FailInstead(mark, datatype.Clean([]byte(failed.Text))+placeOf(s, failed))
 	case errors.Is(err, lua.ErrKilled):
 		c.abandon(mark, "ERR Error running script: Script killed by user with SCRIPT KILL...")

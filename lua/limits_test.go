@@ -97,6 +97,30 @@ func TestMemoryIsExact(t *testing.T) {
 	}
 }
 
+// weighingHost notes the size of Go's heap at each command.
+type weighingHost struct {
+	testHost
+	heap []uint64
+}
+
+func (h *weighingHost) Call(proto int, words [][]byte) ([]byte, error) {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	h.heap = append(h.heap, stats.HeapAlloc)
+	return h.testHost.Call(proto, words)
+}
+
+// TestDroppedTablesKeepNothing checks that the tables which a machine lends keep no memory that the meter does not see.
+func TestDroppedTablesKeepNothing(t *testing.T) {
+	host := new(weighingHost)
+	script := mustCompile(t, "redis.call('null') for i = 1, 40 do local t = {('x'):rep(1e6)} end collectgarbage() redis.call('null')")
+	err := NewState().Run(&Run{Script: script, Host: host, Out: resp.NewWriter(2, nil), Limit: time.Minute})
+	if err != nil || host.heap[1] > host.heap[0]+20e6 {
+		t.Errorf("the heap has these sizes: %d; %v", host.heap, err)
+	}
+}
+
 // TestMemoryOfLibrary checks that a library cannot collect memory over many calls.
 func TestMemoryOfLibrary(t *testing.T) {
 	library := mustCompile(t, "local kept = {} redis.register_function('f', function() kept[#kept + 1] = ('x'):rep(1e8) end)")
@@ -165,15 +189,35 @@ func TestTableWork(t *testing.T) {
 	}
 }
 
-// TestAllocations checks that only KEYS and ARGV are allocated for a script that calculates and calls functions.
+// TestAllocations checks that nothing is allocated for a script that calculates, calls functions and makes a small table.
 func TestAllocations(t *testing.T) {
 	s, out := NewState(), resp.NewWriter(2, nil)
-	r := &Run{Script: mustCompile(t, "local n = 0 for i = 1, 100 do n = math.max(n, i % 7) end return n"), Out: out, Limit: time.Minute}
+	r := &Run{Script: mustCompile(t, "local n = 0 for i = 1, 100 do n = math.max(n, i % 7) end return {n}"), Out: out, Limit: time.Minute}
 	if n := testing.AllocsPerRun(100, func() {
 		out.Truncate(0)
 		s.Run(r)
-	}); n != 2 {
-		t.Errorf("%v allocations, want 2", n)
+	}); n != 0 {
+		t.Errorf("%v allocations, want 0", n)
+	}
+}
+
+// TestTablesBeginEmpty runs a script twice, which fills its small tables and more than the machine lends.
+func TestTablesBeginEmpty(t *testing.T) {
+	s := NewState()
+	for range 2 {
+		_, err := runText(s, `
+			assert(KEYS.x == nil and #KEYS == 1 and getmetatable(KEYS) == nil)
+			KEYS.x = 1
+			local all = setmetatable(KEYS, {})
+			for i = 1, 2100 do
+				local t = {i, nil, a = i}
+				assert(t[2] == nil and t.b == nil)
+				t[2], t.b, all[i] = -i, -i, t
+			end
+			for i, t in ipairs(all) do assert(t[1] == i and t[2] == -i and t.a == i and t.b == -i) end`, time.Minute)
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -87,6 +87,8 @@ func (s *State) Run(r *Run) error {
 	}
 	l := s.l
 	l.Begin(limits(r.Limit, r.Late), vm.Nil, 0)
+	l.Lend() // the global variables and the libraries are read-only
+	defer l.Reclaim()
 	keys, args := s.globals.Place(keysPlace), s.globals.Place(argsPlace)
 	err := s.run(r, func() vm.Value {
 		*keys = list(l, r.Keys)

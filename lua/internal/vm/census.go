@@ -16,6 +16,7 @@ type census struct {
 
 // census returns the bytes that the script can reach.
 func (m *Machine) census() int {
+	m.giveAway()
 	m.epoch++
 	m.current.context = m.context
 	c := census{m: m, size: cap(m.scratch), seen: map[unsafe.Pointer]struct{}{}}

@@ -18,6 +18,7 @@ const (
 type Machine struct {
 	context // of the running coroutine
 	meter
+	lender
 
 	Globals    *Table
 	StringMeta *Table // the metatable of all strings

@@ -71,6 +71,9 @@ func partsSize(elements, fields int) int {
 func (m *Machine) NewTable(elements, fields int) *Table {
 	fields = roomFor(fields)
 	m.Allocate(tableSize + partsSize(elements, fields))
+	if t := m.lend(elements, fields); t != nil {
+		return t
+	}
 	switch { // the most common small tables take one allocation
 	case elements == 0 && fields == 1:
 		t := new(withParts[[1]entry])
@@ -86,10 +89,6 @@ func (m *Machine) NewTable(elements, fields int) *Table {
 		return &t.Table
 	case fields == 0 && (elements == 1 || elements == 2):
 		t := new(withParts[[2]Value])
-		t.array = t.parts[:elements]
-		return &t.Table
-	case fields == 0 && (elements == 3 || elements == 4):
-		t := new(withParts[[4]Value])
 		t.array = t.parts[:elements]
 		return &t.Table
 	}
