@@ -26,8 +26,8 @@ type infoSection struct {
 }
 
 // infoSections returns all sections in the order of INFO.
-func infoSections() []infoSection {
-	return []infoSection{
+func infoSections() [13]infoSection {
+	return [...]infoSection{
 		{"server", "Server", true, (*infoWriter).server},
 		{"clients", "Clients", true, (*infoWriter).clients},
 		{"memory", "Memory", true, (*infoWriter).memory},
@@ -90,6 +90,10 @@ func cmdInfo(c *call) {
 		}
 		w.Section(s.title)
 		s.write(&w)
+	}
+	if c.W.Proto() == 2 {
+		c.W.Bulk(w.InfoBytes()) // the same without a copy
+		return
 	}
 	c.W.Verbatim("txt", w.Info())
 }

@@ -35,6 +35,9 @@ func (r *Report) Page() string {
 // Info returns the text of INFO.
 func (r *Report) Info() string { return string(r.info) }
 
+// InfoBytes is Info without a copy. The result is valid until the Report changes.
+func (r *Report) InfoBytes() []byte { return r.info }
+
 // Reset removes the text of INFO, and keeps its memory for the next one.
 func (r *Report) Reset() { r.info = r.info[:0] }
 
