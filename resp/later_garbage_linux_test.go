@@ -31,9 +31,13 @@ func TestLatersReuseBuffers(t *testing.T) {
 	value := bytes.Repeat([]byte("x"), 7000)
 	want := bytes.Repeat([]byte("$7000\r\n"+string(value)+"\r\n"), 8)
 	allocs := testing.AllocsPerRun(100, func() {
-		for range 8 {
+		for i := range 8 {
 			later := s.Later(false)
-			later.Writer().Bulk(value)
+			if i%2 == 0 {
+				later.Writer().Bulk(value)
+			} else {
+				later.Writer().Raw(want[:len(want)/8])
+			}
 			s.replyKnown(later)
 		}
 		c.writes = 0

@@ -57,10 +57,12 @@ func (w *Writer) room(n int) bool {
 	return !w.tooLong
 }
 
-// Raw appends encoded bytes.
+// Raw appends encoded bytes. They may be a part of what was written.
 func (w *Writer) Raw(b []byte) {
 	if w.room(len(b)) {
+		old := w.moveToPooled(len(b))
 		w.buf = append(w.buf, b...)
+		w.release(old)
 	}
 }
 
@@ -132,14 +134,24 @@ func (w *Writer) anyBulk(b []byte) {
 }
 
 // growFromPool makes room for n more bytes, if that takes a buffer of a size that the pool has.
-func (w *Writer) growFromPool(n int) {
+func (w *Writer) growFromPool(n int) { w.release(w.moveToPooled(n)) }
+
+// moveToPooled is growFromPool, but it returns the previous buffer, or nil if it keeps that.
+func (w *Writer) moveToPooled(n int) (old []byte) {
 	need := len(w.buf) + n
 	if need <= max(cap(w.buf), leastPooled/2) || w.pool == nil || poolIndex(need) == len(w.pool) {
-		return
+		return nil
 	}
-	old := w.buf
+	old = w.buf
 	w.buf = append(w.pool.get(need), old...)
-	w.pool.put(old)
+	return old
+}
+
+// release gives a result of moveToPooled to the pool.
+func (w *Writer) release(old []byte) {
+	if old != nil {
+		w.pool.put(old)
+	}
 }
 
 // copyStep is the number of bytes that are copied at once. The scheduler cannot interrupt a copy,
