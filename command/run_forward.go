@@ -68,18 +68,16 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 	}
 }
 
-// looking are the flags of commands that go to the log even if they only read.
-const looking = blocking | noMandatoryKeys | watches
-
 // describe tells a request what kind of commands it has.
 func (c *call) describe(x *coordinator.Call, has flag) {
-	x.Collections, x.Looks, x.Exact = has&typed != 0, has&looking != 0, has&anyType != 0
+	x.Collections, x.Looks, x.Exact = has&typed != 0, has&(blocking|noMandatoryKeys|watches) != 0, has&anyType != 0
 	x.Separate = c.isSeparate(has)
 }
 
-// isSeparate returns coordinator.Call.Separate for the call's transaction. has are the flags of its commands.
+// isSeparate returns coordinator.Call.Separate for the call's transaction. has are the flags of its commands. If a script
+// adds a key, the log notices that.
 func (c *call) isSeparate(has flag) bool {
-	return c.row.has(batchable) || c.Txn.Len() == 1 && has&looking == 0
+	return c.row.has(batchable) || c.Txn.Len() == 1 && has&(blocking|watches) == 0
 }
 
 // clusterMode is mode in a cluster. Only a node's own engine can use that a read needs no values.

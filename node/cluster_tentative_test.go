@@ -69,6 +69,8 @@ func createMissedKey(t *testing.T, c *redis.Client, followers []*Node, tag strin
 		{"HINCRBY #hash n 1", "1"}, {"HGET #hash n", "1"}, {"EXISTS #list #other", "1"}, {"LPOP #list", "item0"},
 		{"EXPIRE #hash 1000 NX", "1"}, {"DEL #set", "1"}, {"SADD #set a", "1"}, {"INCR #missed", "43"},
 		{"INCR #new", "2"}, {"LMOVE #list #other LEFT LEFT", "item1"}, {"HLEN #hash", "1001"}, {"SCARD #set", "1"},
+		{"EVAL return(redis.call('INCR',KEYS[1])) 1 #missed", "44"}, {"EVAL return(redis.call('INCR',KEYS[1])) 1 #script", "1"},
+		{"EVAL return(redis.call('DECR',ARGV[1])) 1 #unused #missed", "43"},
 		{"LLEN #list", "1998"}, {"GET #missed", "43"},
 	}
 	p := c.Pipeline()
