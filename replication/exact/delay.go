@@ -14,7 +14,7 @@ import (
 // has died costs the jobs under way maxDelay, and later jobs nothing.
 
 // maxDelay is how long a request that no job needs may wait for further ones.
-const maxDelay = 4 * time.Millisecond
+const maxDelay = 10 * time.Millisecond
 
 // mayDelay reports whether the other followers are expected to complete the quorum for the next message. j waits for that,
 // and may be nil. The caller must hold mu.
