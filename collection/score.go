@@ -128,9 +128,10 @@ func (p *page) childOfScore(member []byte, score float64) int {
 	return max(child, previous)
 }
 
-// findScore returns the offset of a member with a score in a leaf, or where it would be inserted.
-func (p *page) findScore(member []byte, score float64) int {
-	b, off := p.b, pageHead
+// findScore returns the offset of a member with a score in a leaf, or where it would be inserted. The search begins
+// at an offset.
+func (p *page) findScore(off int, member []byte, score float64) int {
+	b := p.b
 	for !p.has(sameLengths) && off < len(b) && b[off] < 255 { // as in childOfScore
 		value := off + 2 + int(b[off])
 		next := value + int(b[off+1])

@@ -12,6 +12,7 @@ type SortedSet struct {
 	members tree    // the same by the hash of the member, once scores has several pages
 	buffer  [8]byte // for an encoded score
 	pending pending
+	fingers fingers
 }
 
 // OpenSortedSet opens the sorted set with a body. nil is the body of an empty one.
@@ -29,6 +30,7 @@ func (z *SortedSet) Reset(body []byte) error {
 	}
 	z.Limit(128, 64)
 	z.pending.reset()
+	z.fingers.added.leaf, z.fingers.removed.leaf = nil, nil
 	return z.open(body)
 }
 
@@ -54,7 +56,7 @@ func (z *SortedSet) Rank(member []byte) (i int64, ok bool) {
 	}
 	z.settleScores()
 	z.seekLeaf(member, score)
-	z.scores.at.off = z.scores.at.leaf.findScore(member, score)
+	z.scores.at.off = z.scores.at.leaf.findScore(pageHead, member, score)
 	return z.scores.rank(&z.scores.at), true
 }
 

@@ -68,16 +68,8 @@ func (z *SortedSet) settleScores() {
 	if len(all) > 1 && z.large() {
 		t.descend(len(all), func(i int, p *page) int { return p.childOfScore(all[i].Name, all[i].Score) })
 	}
-	for i, x := range all {
-		if !t.resume(i) {
-			z.seekLeaf(x.Name, x.Score)
-		}
-		t.at.off = t.at.leaf.findScore(x.Name, x.Score)
-		if x.remove {
-			t.remove(1)
-		} else {
-			t.insert(x.Name, t.pad(x.Name, putScore(&z.buffer, x.Score)))
-		}
+	for i := range all {
+		z.applyScore(&all[i], t.resume(i))
 	}
 	z.pending.reset()
 }

@@ -25,6 +25,7 @@ type tree struct {
 	at    place // where insert, replace and remove work
 
 	spare    []step // memory for the path of a walk
+	edits    int    // counts the changes of items, and those of the shape
 	labeled  bool   // new separators are labels
 	expected expected
 }
@@ -61,7 +62,13 @@ const maxDepth = 32
 func (t *tree) reset(pages *pages) {
 	t.pages, t.n = pages, 0
 	t.root.reset(nil, &pages.mem)
+	t.reshape()
+}
+
+// reshape must be called when pages are added or removed. It makes remembered places invalid.
+func (t *tree) reshape() {
 	t.expected.forget()
+	t.edits++
 }
 
 // open sets the root. If that is not the only page, the caller sets the number of items.
@@ -76,6 +83,7 @@ func (t *tree) open(root []byte) error {
 
 // clear makes the root an empty leaf.
 func (t *tree) clear() {
+	t.edits++
 	t.root.splice(0, len(t.root.b), pageHead)
 	copy(t.root.b, []byte{t.flags | sameLengths, 0, 0, 0, 0})
 }
@@ -260,6 +268,7 @@ func (t *tree) remove(n int64) (removed int64) {
 // count adds d to the number of items at the current place, and marks the leaf as changed.
 func (t *tree) count(d int64) {
 	t.n += d
+	t.edits++
 	t.pages.change(t.at.leaf)
 	if d == 0 || !t.counts() {
 		return

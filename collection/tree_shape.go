@@ -69,7 +69,7 @@ func (t *tree) split(w where) {
 		if len(parts) == 1 {
 			return
 		}
-		t.expected.forget()
+		t.reshape()
 		if p == &t.root {
 			t.grow(parts)
 			return
@@ -203,7 +203,7 @@ func (t *tree) shrink() {
 	for d := len(t.at.path) - 1; d >= 0; d-- {
 		s := t.at.path[d]
 		if p.len() == 0 {
-			t.expected.forget()
+			t.reshape()
 			t.pages.free(p.id)
 			t.pages.change(s.page)
 			s.page.remove(s.off, 1)
@@ -233,7 +233,7 @@ func (t *tree) merge(s step) bool {
 		flags = branches | hasValues
 		items[a.len()].key, _, _ = s.page.item(right)
 	}
-	t.expected.forget()
+	t.reshape()
 	t.pages.change(a)
 	t.addCount(s.page, left, b.count())
 	s.page.remove(right, 1)
@@ -251,6 +251,7 @@ func (t *tree) lower() {
 		if !p.has(branches) {
 			return
 		}
+		t.reshape()
 		r.b, r.own = p.b, false
 		t.pages.free(id)
 	}
