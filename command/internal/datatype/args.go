@@ -110,7 +110,7 @@ func (c *Call) Options(i int, known ...any) {
 // leadingOptions is Options for a command whose options precede other arguments. It returns the
 // position of the first argument that is not an option.
 func (c *Call) leadingOptions(i int, known ...any) int {
-	for i < len(c.Args) {
+	for i < len(c.Args) && !beginsWithDigit(c.Args[i]) { // no option does
 		n := c.Option(i, known)
 		if n == 0 {
 			break
@@ -119,6 +119,8 @@ func (c *Call) leadingOptions(i int, known ...any) int {
 	}
 	return i
 }
+
+func beginsWithDigit(b []byte) bool { return len(b) > 0 && '0' <= b[0] && b[0] <= '9' }
 
 // Option parses the option at argument i and returns the number of its words, or 0 if it is invalid.
 func (c *Call) Option(i int, known []any) int {

@@ -14,7 +14,7 @@ import (
 //
 // The changes of one command cannot be taken back. So a handler must not fail after it has changed a collection.
 type Shared struct {
-	open []shared // the least recently used one comes first
+	open []shared // once there are maxShared, one that is used moves to the end
 	lost bool
 }
 
@@ -69,11 +69,12 @@ func (s *Shared) find(key int, body []byte) collection.Value {
 	case !s.open[i].isOf(body):
 		s.remove(i)
 		return nil
-	case i < len(s.open)-1:
+	case i < len(s.open)-1 && len(s.open) >= maxShared:
 		x := s.remove(i)
 		s.open = append(s.open, x)
+		return x.value
 	}
-	return s.open[len(s.open)-1].value
+	return s.open[i].value
 }
 
 // isOf reports whether the collection was opened from this memory. Otherwise its key was deleted or replaced since.
