@@ -138,6 +138,15 @@ func (t *Txn) Add(k *Key, ref uint32) (i int, ok bool) {
 // is valid until Decide returns. ok has the same meaning as in More.
 func (t *Txn) Peek(k Key) (e Entry, ok bool) { return t.entry(k, false) }
 
+// PeekMeta is Peek for a step that uses only Found and Meta, so the engine need not read the value.
+func (t *Txn) PeekMeta(k Key) (e Entry, ok bool) {
+	mode := t.Mode
+	t.Mode = MetaOnly
+	e, ok = t.entry(k, false)
+	t.Mode = mode
+	return e, ok
+}
+
 func (t *Txn) entry(k Key, change bool) (e Entry, ok bool) {
 	if t.again {
 		return Entry{}, false

@@ -489,3 +489,17 @@ func TestGivenEdit(t *testing.T) {
 	want(t, e, "key1", value[:1]+"!"+value[2:])
 	must(t, e.Close())
 }
+
+// TestPeekMeta: the value is not read, and the transaction keeps its mode.
+func TestPeekMeta(t *testing.T) {
+	e, k := openEdited(t, quiet(newMemFS())), placeOf("key1").Key("key1")
+	must(t, set(e, "key1", "value"))
+	_, err := enginetest.Do(e, engine.Write, []engine.Key{placeOf("key2").Key("key2")}, func(x *engine.Txn) {
+		meta, _ := x.PeekMeta(k)
+		whole, ok := x.Peek(k)
+		if ok && (!meta.Found || meta.Meta != whole.Meta || meta.Value != nil || string(whole.Value) != "value") {
+			t.Errorf("PeekMeta gives %+v, and Peek %+v", meta, whole)
+		}
+	})
+	must(t, errors.Join(err, e.Close()))
+}

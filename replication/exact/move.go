@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
@@ -25,8 +26,8 @@ const (
 	moveAhead = 128
 	moveKeys  = 256
 	moveBytes = 4 << 20
-	// claimBytes is the usual length of the change that stores a claim.
-	claimBytes = 80
+	// keepMoved bounds the memory of a move that is used again, in bytes.
+	keepMoved = 4 << 20
 	// leastParked is the length from which the value of a claim is stored and sent only once: see replica.Standing.Park.
 	leastParked = 512
 )
@@ -104,10 +105,24 @@ func (l *leadership) moved(j *Job, err error) {
 	failed.end(err)
 }
 
+// moveMemory is the memory in which a move has the plain values, and the changes with its claims.
+type moveMemory struct{ values, changes []byte }
+
+var moveMemories = sync.Pool{New: func() any { return new(moveMemory) }}
+
+func (m *moveMemory) free() {
+	if cap(m.values)+cap(m.changes) <= keepMoved {
+		m.values = m.values[:0]
+		moveMemories.Put(m)
+	}
+}
+
 // move moves keys to the log. Those from the index needed on are left out if they are there already.
 func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reason) error {
 	log := l.s.l
-	all, err := await(t, func(done func([]replica.Standing, error)) { log.logged.Standings(keys, log.now(), done) })
+	m := moveMemories.Get().(*moveMemory)
+	defer m.free()
+	all, err := await(t, func(done func([]replica.Standing, error)) { log.logged.StandingsIn(&m.values, keys, log.now(), done) })
 	if errors.Is(err, engine.ErrCorrupt) {
 		return errDamaged
 	}
@@ -124,7 +139,7 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reaso
 			}
 		}
 		if len(group) > 0 && (size >= moveBytes || i == len(all)-1) {
-			if err := l.moveGroup(t, group, standings, why); err != nil {
+			if err := l.moveGroup(t, group, standings, why, m); err != nil {
 				return err
 			}
 			group, standings, size = group[len(group):], standings[len(standings):], 0
@@ -134,7 +149,7 @@ func (l *leadership) move(t task.Tasks, keys []engine.Key, needed int, why reaso
 }
 
 // moveGroup writes claims until they have seen all plain writes that may have succeeded, and settles them.
-func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.Standing, why reason) error {
+func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.Standing, why reason, m *moveMemory) error {
 	log := l.s.l
 	claims := make([]slotlog.Claim, len(keys))
 	for round := range maxRounds {
@@ -152,17 +167,17 @@ func (l *leadership) moveGroup(t task.Tasks, keys []engine.Key, all []replica.St
 		if empty { // it must not count until these claims are covered
 			stamp, l.stamp = cmp.Or(l.stamp, replica.Stamp(log.o.Random())), 0
 		}
-		changes := make([]byte, 0, claimBytes*len(keys))
+		m.changes = m.changes[:0]
 		for i := range claims {
-			changes = all[i].Park(changes, keys[i], &claims[i], log.leastParked())
-			changes = replica.AppendClaim(changes, keys[i], &claims[i], now, stamp)
+			m.changes = all[i].Park(m.changes, keys[i], &claims[i], log.leastParked())
+			m.changes = replica.AppendClaim(m.changes, keys[i], &claims[i], now, stamp)
 		}
 		covered, current, err := round > 0, false, error(nil)
 		switch {
 		case log.o.Faults.TrustMoving && all[0].Claim.Moving:
 			covered, current, empty = true, true, false
 		case !log.o.Faults.NoClaim:
-			covered, current, err = l.claim(t, changes)
+			covered, current, err = l.claim(t, m.changes)
 		}
 		if err != nil {
 			return err

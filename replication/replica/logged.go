@@ -254,7 +254,7 @@ func (l *Logged) holds(e *engine.Txn, k *engine.Key) (yes, ok bool) {
 		return false, true
 	}
 	for _, space := range [...]uint8{loggedSpace, claimSpace} {
-		if x, ok := e.Peek(besideKey(k, space)); !ok || x.Found {
+		if x, ok := e.PeekMeta(besideKey(k, space)); !ok || x.Found {
 			return ok, ok
 		}
 	}

@@ -346,12 +346,16 @@ func (a *applier) value(c *keyedChange, old []byte) (value []byte, ok bool) {
 // covers reports whether a claim has seen all writes of the plain record of its key.
 func covers(e *engine.Txn, k engine.Key, c *slotlog.Claim) (yes, ok bool) {
 	k.Space = 0
-	plain, ok := e.Peek(k)
+	plain, ok := e.PeekMeta(k)
 	if !ok || !plain.Found {
 		return ok, ok
 	}
+	if c.Value != nil && shownOf(&plain.Meta) != nothing && hashOf(&plain.Meta) == (record.Vector{c.Value.Dot}).Hash() {
+		return c.Rest.Vector.Has(c.Value.Dot), true // it has only the claim's value
+	}
+	plain, ok = e.Peek(k)
 	var w record.Versioned
-	return w.Decode(plain.Value) == nil && c.Covers(&w), true
+	return ok && w.Decode(plain.Value) == nil && c.Covers(&w), ok
 }
 
 // count adds a change to the counters.

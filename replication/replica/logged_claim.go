@@ -118,6 +118,7 @@ func claimChange(c *slotlog.Claim, now int64, s Stamp) engine.Change {
 	}
 	change := pair(uint64(now), number)
 	change.Body = c.Append(nil)
+	change.Varies = !c.Moving // the leader reads it with the key's next write, so it should stay in memory
 	return change
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/slotlog"
 )
 
 // rest is what a settled claim leaves of a plain record.
@@ -17,7 +18,8 @@ type rest struct {
 // restOf returns a rest in memory of its own.
 func restOf(k engine.Key, w record.Versioned) rest {
 	k.Space, k.Name = 0, bytes.Clone(k.Name)
-	return rest{k, clone(w)}
+	var memory []byte
+	return rest{k, clone(w, &memory)}
 }
 
 // addRest adds a rest, or merges it into an earlier one of its key.
@@ -30,10 +32,13 @@ func addRest(rests []rest, r rest) []rest {
 	return rests
 }
 
-func clone(w record.Versioned) record.Versioned {
+// clone returns a copy of a record. It appends the bytes of the values to memory.
+func clone(w record.Versioned, memory *[]byte) record.Versioned {
 	w.Vector, w.Values = slices.Clone(w.Vector), slices.Clone(w.Values)
 	for i := range w.Values {
-		w.Values[i].Value = bytes.Clone(w.Values[i].Value)
+		v, from := &w.Values[i], len(*memory)
+		*memory = append(*memory, v.Value...)
+		v.Value = slices.Clip((*memory)[from:])
 	}
 	return w
 }
@@ -79,11 +84,44 @@ func (l *Logged) records(mode engine.Mode, keys []engine.Key, decide func(*Recor
 }
 
 // merge merges rests into the plain records. If that fails, repair brings them from the other owners.
+//
+// Usually a rest only removes the values that a move has seen. The hash of a record shows that, so they are not read.
 func (l *Logged) merge(rests []rest, done func()) {
 	keys := make([]engine.Key, len(rests))
 	for i := range rests {
 		keys[i] = rests[i].key
 	}
+	var unknown bool
+	l.records(MetaOnly, keys, func(r *Records) {
+		unknown = false
+		for i := range rests {
+			switch w, hash := &rests[i].record, r.Hash(i); {
+			case hash == w.Vector.Hash():
+			case len(w.Values) == 0 && hash == beforeMove(w.Vector).Hash():
+				r.Put(i, w)
+			default:
+				unknown = true
+			}
+		}
+	}, func(err error) {
+		if err == nil && unknown {
+			l.mergeValues(keys, rests, done)
+		} else {
+			done()
+		}
+	})
+}
+
+// beforeMove returns a vector without the dot of slotlog.Mover, which is the first of all actors.
+func beforeMove(v record.Vector) record.Vector {
+	if len(v) > 1 && v[0].Actor == slotlog.Mover {
+		return v[1:]
+	}
+	return v
+}
+
+// mergeValues is merge for any rests.
+func (l *Logged) mergeValues(keys []engine.Key, rests []rest, done func()) {
 	l.records(Write, keys, func(r *Records) {
 		for i := range rests {
 			switch old, err := r.Versioned(i); {

@@ -24,6 +24,11 @@ type Standing struct {
 
 // Standings reads what this node has of some keys.
 func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, error)) {
+	l.StandingsIn(new([]byte), keys, now, done)
+}
+
+// StandingsIn is Standings with memory for the plain values. It appends them to that.
+func (l *Logged) StandingsIn(memory *[]byte, keys []engine.Key, now int64, done func([]Standing, error)) {
 	all, values := make([]Standing, len(keys)), slices.Clone(keys)
 	for i := range values {
 		values[i].Space = loggedSpace
@@ -53,7 +58,7 @@ func (l *Logged) Standings(keys []engine.Key, now int64, done func([]Standing, e
 	l.records(Read, keys, func(r *Records) {
 		for i := range all {
 			if w, err := r.Versioned(i); err == nil {
-				all[i].Plain = clone(*w)
+				all[i].Plain = clone(*w, memory)
 			}
 		}
 	}, func(err error) {

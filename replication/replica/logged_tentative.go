@@ -40,7 +40,7 @@ func lacksAll(e *engine.Txn, slot uint16, notice []byte) (yes, ok bool) {
 	r := slotlog.NewReader(notice)
 	for r.More() {
 		name := r.Bytes()
-		if plain, ok := e.Peek(engine.Key{Slot: slot, Hash: engine.Hash(name), Name: name}); !ok || plain.Found {
+		if plain, ok := e.PeekMeta(engine.Key{Slot: slot, Hash: engine.Hash(name), Name: name}); !ok || plain.Found {
 			return false, ok
 		}
 	}
@@ -52,7 +52,7 @@ func (j *Journal) isNew(t *Txn, i int, claim *engine.Entry) (yes, ok bool) {
 	if !j.Tentative || t.deciding || t.unlocked || t.eng.Mode == Read || t.eng.Old[i].Found || claim.Found {
 		return false, true
 	}
-	plain, ok := t.eng.Peek(besideKey(&t.eng.Keys[i], 0))
+	plain, ok := t.eng.PeekMeta(besideKey(&t.eng.Keys[i], 0))
 	return ok && !plain.Found, ok
 }
 

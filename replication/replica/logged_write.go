@@ -151,7 +151,7 @@ func (j *Journal) admit(t *Txn, i int) (ok bool) {
 	if k.Space != loggedSpace {
 		return true
 	}
-	claim, ok := j.l.peek(&t.eng, k, claimSpace)
+	claim, ok := j.l.peekMeta(&t.eng, k, claimSpace)
 	if !ok {
 		return false
 	}
@@ -175,8 +175,8 @@ func (j *Journal) unlogged(k engine.Key) {
 	j.Unlogged = append(j.Unlogged, k)
 }
 
-// settled reports whether the log knows the value of a key, whose entries there are value and claim. Unless patient is
-// set, that includes plain writes that have arrived since the key was moved.
+// settled reports whether the log knows the value of a key, whose entries there are value and claim. The claim needs
+// only its meta. Unless patient is set, that includes plain writes that have arrived since the key was moved.
 func (l *Logged) settled(e *engine.Txn, k engine.Key, value, claim *engine.Entry, now int64, patient bool) (yes, ok bool) {
 	if isMoving(claim.Meta) || !value.Found && !(claim.Found && l.trusts(claim.Meta, now)) {
 		return false, true
@@ -192,8 +192,9 @@ func (l *Logged) settled(e *engine.Txn, k engine.Key, value, claim *engine.Entry
 	if r, err := record.Decode(value.Value); err == nil && d.HLC <= r.Dot.HLC {
 		return true, true // it is a sibling
 	}
-	c := claimOf(claim)
-	return c.Rest.Vector.Has(d) || c.Hides(&w.Values[0]), true
+	whole, ok := l.peek(e, k, claimSpace)
+	c := claimOf(&whole)
+	return ok && (c.Rest.Vector.Has(d) || c.Hides(&w.Values[0])), ok
 }
 
 // peek returns the entry with the name of k in another space.
@@ -204,11 +205,23 @@ func (l *Logged) peek(e *engine.Txn, k engine.Key, space uint8) (_ engine.Entry,
 	return e.Peek(besideKey(&k, space))
 }
 
+// peekMeta is peek without the value.
+func (l *Logged) peekMeta(e *engine.Txn, k engine.Key, space uint8) (_ engine.Entry, ok bool) {
+	if l.store.eng.Len(k.Slot, space) == 0 {
+		return engine.Entry{}, true
+	}
+	return e.PeekMeta(besideKey(&k, space))
+}
+
 // beside returns the plain record of a logged key if it shows a value, or else nil.
 func (l *Logged) beside(e *engine.Txn, k engine.Key, now int64) (_ *record.Versioned, ok bool) {
-	plain, ok := l.peek(e, k, 0)
+	plain, ok := l.peekMeta(e, k, 0)
 	if !ok || !plain.Found || absentAt(shownOf(&plain.Meta), now) {
 		return nil, ok
+	}
+	plain, ok = l.peek(e, k, 0)
+	if !ok {
+		return nil, false
 	}
 	w, err := record.DecodeVersioned(plain.Value)
 	if err != nil || len(w.Values) == 0 {
@@ -241,7 +254,7 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 		if !j.stamped {
 			return true
 		}
-		if old, ok := j.l.peek(e, k, claimSpace); !ok || !isMoving(old.Meta) {
+		if old, ok := j.l.peekMeta(e, k, claimSpace); !ok || !isMoving(old.Meta) {
 			return ok
 		}
 	default:
