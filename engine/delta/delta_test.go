@@ -164,3 +164,20 @@ func BenchmarkMove(b *testing.B) {
 		edit, _ = Append(edit[:0], old, nil, is, 500)
 	}
 }
+
+// TestBytesBetweenAllItems has a page whose short items get their lengths, or lose them.
+func TestBytesBetweenAllItems(t *testing.T) {
+	var bare, sized []byte
+	for i := range 50 {
+		item := fmt.Appendf(nil, "%04xplayer:%06d", i*977, i)
+		bare = append(bare, item...)
+		sized = append(append(sized, 4, 13), item...)
+	}
+	for _, x := range [][2][]byte{{bare, sized}, {sized, bare}} {
+		edit, ok := Append(nil, x[0], nil, x[1], len(bare)/3)
+		got, err := Apply(nil, x[0], edit)
+		if !ok || err != nil || !bytes.Equal(got, x[1]) {
+			t.Errorf("from %d to %d bytes: the edit has %d, %v, %v", len(x[0]), len(x[1]), len(edit), ok, err)
+		}
+	}
+}

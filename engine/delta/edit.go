@@ -23,6 +23,10 @@ const (
 	anchorSize = 24
 	// maxSearch bounds the bytes in which one search looks for an anchor.
 	maxSearch = 16 << 10
+	// Where no anchor is found, shortAnchor equal bytes within the next nearby ones do, after up to mostDropped old ones.
+	shortAnchor = 8
+	nearby      = 64
+	mostDropped = 5
 	// leastKept is the number of equal bytes from which another hunk is shorter than adding them.
 	leastKept = 4
 )
@@ -52,6 +56,7 @@ type writer struct {
 
 // compare appends the hunks that turn was into is.
 func (w *writer) compare(was, is []byte) {
+	dense := false // the changes are too close together for anchors
 	for !w.failed {
 		n := CommonStart(was, is)
 		w.kept += n
@@ -59,7 +64,14 @@ func (w *writer) compare(was, is []byte) {
 		if len(was) == 0 && len(is) == 0 {
 			return
 		}
-		dropped, added := rejoin(was, is)
+		var dropped, added int
+		if !dense {
+			dropped, added = rejoin(was, is)
+			dense = dropped == len(was) && added == len(is) && len(was) != len(is) && len(is) <= maxSearch
+		}
+		if dense {
+			dropped, added = rejoinNearby(was, is)
+		}
 		w.replace(was[:dropped], is[:added])
 		was, is = was[dropped:], is[added:]
 	}
@@ -80,6 +92,17 @@ func rejoin(was, is []byte) (inWas, inIs int) {
 		if found >= 0 {
 			n := CommonEnd(was[:found], is[:at])
 			return found - n, at - n
+		}
+	}
+	return len(was), len(is)
+}
+
+// rejoinNearby is rejoin for values that gain or lose a few bytes at short distances, as when each item of a page gets
+// its own lengths.
+func rejoinNearby(was, is []byte) (inWas, inIs int) {
+	for at := 0; at <= mostDropped && at+shortAnchor <= len(was); at++ {
+		if found := bytes.Index(is[:min(len(is), nearby)], was[at:at+shortAnchor]); found >= 0 {
+			return at, found
 		}
 	}
 	return len(was), len(is)
