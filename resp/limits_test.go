@@ -182,9 +182,7 @@ func TestClientMemory(t *testing.T) {
 	if evicted := srv.Counters().Evicted; evicted == 0 {
 		t.Error("no closed client was counted")
 	}
-	if m := srv.ClientMemory(); m > 2*lim.ClientMemory {
-		t.Errorf("clients use %d bytes", m)
-	}
+	until(t, "their memory is free", func() bool { return srv.ClientMemory() <= 2*lim.ClientMemory })
 	send(t, ok, "echo 1\r\n")
 	expect(t, ok, "$1\r\n1\r\n")
 }
