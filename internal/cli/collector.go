@@ -52,10 +52,12 @@ func reportCycles(cycles chan<- uint64) {
 func (c collector) pace() {
 	var previous time.Time
 	for live := range c.cycles {
-		if time.Since(previous) < frequent {
-			c.giveRoom(live)
+		if time.Since(previous) >= frequent {
+			previous = time.Now()
+			continue
 		}
-		previous = time.Now()
+		c.giveRoom(live)
+		previous = time.Time{} // the next report may be that of release, which collects too
 	}
 }
 
@@ -73,8 +75,8 @@ func (c collector) giveRoom(live uint64) {
 		select {
 		case live, open = <-c.cycles:
 		case <-timer.C:
+			c.release() // first, because a lower percentage may start another collection
 			c.setPercent(defaultPercent)
-			c.release()
 			return
 		}
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,6 +38,25 @@ func TestPace(t *testing.T) {
 			if percent != step.percent || released != step.released {
 				t.Fatalf("after cycle %d GOGC is %d, and memory was released %d times", i, percent, released)
 			}
+		}
+	})
+}
+
+// TestIdleNodeStaysCalm checks that the collection which gives the room back does not count as a frequent one.
+func TestIdleNodeStaysCalm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cycles := make(chan uint64, 1)
+		defer close(cycles)
+		var percent, released atomic.Int64
+		go collector{cycles, func(p int) int { return int(percent.Swap(int64(p))) }, func() {
+			released.Add(1)
+			cycles <- 1 << 20
+		}}.pace()
+		cycles <- 1 << 20
+		cycles <- 1 << 20
+		<-time.After(10*calm + time.Second)
+		if percent.Load() != defaultPercent || released.Load() != 1 {
+			t.Errorf("GOGC is %d, and memory was released %d times", percent.Load(), released.Load())
 		}
 	})
 }
