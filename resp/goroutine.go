@@ -204,7 +204,7 @@ func (c *netConn) close() {
 	c.mu.Unlock()
 }
 
-func (c *netConn) borrow() []byte    { return make([]byte, 0, minRead) }
+func (c *netConn) borrow() []byte    { return c.s.srv.buffers.get(minRead) }
 func (c *netConn) giveBack(b []byte) { c.s.srv.recycle(b, false) }
 
 func nowMilli() int64 { return time.Now().UnixMilli() }

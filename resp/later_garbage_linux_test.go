@@ -50,3 +50,12 @@ func TestLatersReuseBuffers(t *testing.T) {
 		t.Errorf("%v allocations for 8 replies", allocs)
 	}
 }
+
+// TestGoroutinesReuseBuffers checks that a connection with goroutines takes its buffers from the pool to which it gives them.
+// Otherwise the pool would grow with each turn.
+func TestGoroutinesReuseBuffers(t *testing.T) {
+	c := &netConn{s: Session{srv: new(Server)}}
+	if allocs := testing.AllocsPerRun(100, func() { c.giveBack(c.borrow()) }); allocs > 0 {
+		t.Errorf("%v allocations for each turn", allocs)
+	}
+}
