@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -74,7 +75,7 @@ func TestSlowReader(t *testing.T) {
 		slow, other := dial(), dial()
 		const n = 1500 // twice what may wait, including the buffers of the other side
 		go io.WriteString(slow, strings.Repeat("big 100000\r\n", n))
-		until(t, "the buffers are full", func() bool { return outputOf(srv) >= pauseAt*3/4 })
+		until(t, "the buffers are full", func() bool { return outputOf(srv) >= pauseAt })
 		for range 100 {
 			send(t, other, "echo 1\r\n")
 			expect(t, other, "$1\r\n1\r\n")
@@ -172,12 +173,14 @@ func TestClientMemory(t *testing.T) {
 	_, srv := newToy(t, lim)
 	dial := dialer(t, srv, "tcp")
 	ok := dial()
+	var senders sync.WaitGroup
 	for i := range 20 {
 		nc := dial()
 		send(t, nc, "echo 1\r\n")
 		expect(t, nc, "$1\r\n1\r\n") // the client is connected
-		go fmt.Fprintf(nc, "*2\r\n$4\r\necho\r\n$500000000\r\n%s", strings.Repeat("v", (i+1)<<20))
+		senders.Go(func() { fmt.Fprintf(nc, "*2\r\n$4\r\necho\r\n$500000000\r\n%s", strings.Repeat("v", (i+1)<<20)) })
 	}
+	senders.Wait() // otherwise the memory could be low because little has arrived
 	until(t, "some are closed", func() bool { return srv.Counters().Accepted == 21 && srv.Connected() < 15 })
 	if evicted := srv.Counters().Evicted; evicted == 0 {
 		t.Error("no closed client was counted")

@@ -56,6 +56,24 @@ func TestOutQueue(t *testing.T) {
 	})
 }
 
+// TestOutQueueBoundsUnusedRoom gives the queue buffers that are half empty.
+func TestOutQueueBoundsUnusedRoom(t *testing.T) {
+	const size = 128 << 10
+	var q outQueue
+	var want []byte
+	for i := range 4 * looseBytes / size {
+		b := append(make([]byte, 0, size), bytes.Repeat([]byte{byte(i)}, size/2)...)
+		want = append(want, b[i:]...)
+		q.take(b, i)
+	}
+	if q.held-q.size > looseBytes/2+size {
+		t.Errorf("the queue holds %d bytes for %d", q.held, q.size)
+	}
+	if !bytes.Equal(bytes.Join(q.chunks, nil)[q.pos:], want) {
+		t.Error("the waiting bytes differ from the added ones")
+	}
+}
+
 func TestOutQueueFailure(t *testing.T) {
 	var q outQueue
 	q.add([]byte("abc"))

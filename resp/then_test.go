@@ -53,10 +53,12 @@ func TestPromisedRepliesAreBounded(t *testing.T) {
 	})
 }
 
-func outputOf(srv *Server) (out int64) {
+// outputOf returns the size of the output buffers of all sessions.
+func outputOf(srv *Server) (total int64) {
 	srv.Each(func(s *Session) bool {
-		_, out = s.Buffers()
+		_, out := s.Buffers()
+		total += out
 		return true
 	})
-	return out
+	return total
 }
