@@ -169,7 +169,7 @@ func (d *delivery) reply(err error) {
 	} else {
 		d.out = append(d.out[:0], kindRequests, version)
 		for i := range d.items {
-			d.out = d.items[i].first.answer.Append(d.out)
+			d.out = d.items[i].appendAnswer(d.out)
 		}
 		d.answer(d.out, nil)
 	}
@@ -183,6 +183,16 @@ func (d *delivery) reply(err error) {
 	}
 }
 
+// appendAnswer appends the answer of the item's run. Only a write is covered, because a leader may take the answer to a
+// confirmation for that to an earlier write: see copying.resume.
+func (x *item) appendAnswer(b []byte) []byte {
+	a := x.first.answer
+	if x.request.Kind != slotlog.Append {
+		a.Covered, a.Current = false, false
+	}
+	return a.Append(b)
+}
+
 // begin implements action.
 func (x *item) begin() {
 	x.s.mu.Lock()
@@ -191,8 +201,8 @@ func (x *item) begin() {
 	}
 }
 
-// judge begins to carry out the run, by the verdict on its first request. It returns true if the caller must store x.sent. The caller must have acquired
-// the slot, and hold mu, which judge releases.
+// judge begins to carry out the run, by the verdict on its first request. It returns true if the caller must store x.sent.
+// The caller must have acquired the slot, and hold mu, which judge releases.
 func (x *item) judge() (stores bool) {
 	s, r, l := x.s, &x.request, x.s.l
 	from := s.stateNow()
@@ -218,7 +228,7 @@ func (x *item) judge() (stores bool) {
 	s.mu.Unlock()
 	x.answer.Status = status
 	switch {
-	case status != slotlog.Accepted, r.Kind == slotlog.Confirm && !x.appends(), r.Kind == slotlog.Begin:
+	case status != slotlog.Accepted, r.Kind == slotlog.Confirm && len(x.sent.Later) == 0, r.Kind == slotlog.Begin:
 		x.end()
 	case r.Kind == slotlog.Compare:
 		l.goTask(func(t task.Tasks) {
@@ -242,9 +252,6 @@ func (x *item) judge() (stores bool) {
 	}
 	return false
 }
-
-// appends reports whether the run has a write of the log.
-func (x *item) appends() bool { return x.request.Kind == slotlog.Append || len(x.sent.Later) > 0 }
 
 // replace is the task that stores a piece of a copy.
 func (x *item) replace(t task.Tasks) {
@@ -276,7 +283,7 @@ func (x *item) Applied(a replica.Applied) {
 		x.answer.Status = slotlog.Failed
 	}
 	x.pos = a.Pos
-	x.answer.Covered = a.Covered && x.appends()
+	x.answer.Covered = a.Covered
 	if x.answer.Covered {
 		x.answer.Current = x.s.l.o.Store.Status().Current()
 	}

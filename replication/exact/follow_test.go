@@ -3,7 +3,9 @@ package exact
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 )
 
@@ -47,4 +49,24 @@ func TestRuns(t *testing.T) {
 			t.Errorf("%s: got the runs %v and %d later writes, want %v and %d", name, runs, later, tt.runs, tt.later)
 		}
 	}
+}
+
+// TestAConfirmationCoversNothing checks that a confirmation does not get the answer of a later write in its run. The leader
+// takes the answer to the confirmation that ends a catch-up for that to its last write, which may be tentative.
+func TestAConfirmationCoversNothing(t *testing.T) {
+	onRig(t, "before a notice", func(t *testing.T, r *rig) {
+		notice := slotlog.AppendChange(nil, replica.HistorySpace, make([]byte, 8), new([16]byte), nil, nil, slotlog.AppendBytes(nil, []byte("k")))
+		confirm := slotlog.Request{Kind: slotlog.Confirm, Term: rigTerm}
+		write := slotlog.Request{Kind: slotlog.Append, Term: rigTerm, Version: slotlog.Version{Term: rigTerm, N: 1}, Body: notice}
+		var first, later slotlog.Answer
+		r.log.Handle(second, write.Append(confirm.Append([]byte{kindRequests, version})), func(b []byte, err error) {
+			answers, _ := open(kindRequests, b, err)
+			answers.Answer(&first)
+			answers.Answer(&later)
+		})
+		synctest.Wait()
+		if first.Covered || !later.Covered {
+			t.Errorf("the confirmation has the answer %+v, and the write %+v", first, later)
+		}
+	})
 }
