@@ -72,6 +72,15 @@ func (o *outbox) endPeriod() {
 	}
 }
 
+// hurry sends the delayed requests to all members at once.
+func (l *Log) hurry() {
+	if v := l.view.Load(); v != nil {
+		for _, id := range v.Members {
+			l.outbox(id).hurry()
+		}
+	}
+}
+
 // hurry sends the delayed requests at once.
 func (o *outbox) hurry() {
 	o.mu.Lock()

@@ -121,6 +121,11 @@ func TestRulesOfDelays(t *testing.T) {
 		o.publish(3, nil)
 		want(o.publish(1, func(j *Job) { j.op = opCatchUp }), "4 and 2 messages, 0 open")
 	})
+	rule("a node that stops ends the delay", func(o *countingOwners, want func(_, _ string)) {
+		o.publish(3, nil)
+		o.log.Close()
+		want(o.state(), "3 and 2 messages, 0 open")
+	})
 	rule("a leader that steps down ends the delay", func(o *countingOwners, want func(_, _ string)) {
 		o.publish(3, nil)
 		o.s.change(func() { o.lead.ended = true })

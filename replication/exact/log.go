@@ -194,6 +194,7 @@ func (l *Log) Close() {
 		_ = task.Pause(context.Background(), l.o.Tasks, time.Millisecond)
 	}
 	l.loops.Wait()
+	l.hurry()
 	l.watchBatches()
 }
 
