@@ -70,7 +70,7 @@ func (j *Journal) provide(t *Txn) bool {
 		}
 	}
 	// Plain values that Tidy has removed could not be brought back.
-	possible := size <= maxUndo && len(j.rests) == 0 && len(t.vals) == j.keys && !t.unlocked
+	possible := size <= maxUndo && len(j.rests) == 0 && len(t.vals) == j.keys
 	for _, i := range j.fresh {
 		possible = possible && e.New[i].Action == engine.Put // otherwise owners would not say that it is logged
 	}

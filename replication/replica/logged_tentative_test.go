@@ -57,3 +57,26 @@ func TestClaimsOfARun(t *testing.T) {
 		t.Error("a run must be covered if and only if all its claims and notices are")
 	}
 }
+
+// TestALongStepWaitsBeforeItRuns checks that a step without locks does not run behind a tentative write. It would have to
+// run again, even after SCRIPT KILL.
+func TestALongStepWaitsBeforeItRuns(t *testing.T) {
+	l := openOwners(t, true).leader
+	for mode, waits := range map[engine.Mode]bool{Write: true, Read: false} {
+		ran := false
+		step := stepFunc(func(x *Txn) {
+			ran = x.Unlocked()
+			if !ran {
+				x.Leave()
+			}
+		})
+		x, j := new(Txn), &Journal{Undoable: true}
+		x.Reset(l.plain, mode, 1e12, step)
+		x.Key(KeyIn(1, []byte("k")))
+		l.Bind(x, x.Binding(step), j)
+		l.store.Do(x)
+		if x.Err() != nil || j.Waits != waits || ran == waits {
+			t.Errorf("mode %d: it waits: %v; it has run: %v; error %v", mode, j.Waits, ran, x.Err())
+		}
+	}
+}

@@ -131,6 +131,10 @@ func (j *Journal) reset() {
 // begin is called at the start of Decide. It returns false if the step must not run.
 func (j *Journal) begin(t *Txn) bool {
 	j.reset()
+	if j.Undoable && t.unlocked && t.Writes() { // provide would find that only after a long run
+		j.Waits = true
+		return false
+	}
 	j.keys = len(t.eng.Keys)
 	j.fresh = t.fresh[:0]
 	for i := 0; i < len(t.eng.Keys) && j.settles == nil; i++ {
@@ -336,8 +340,8 @@ func (j *Journal) record(e *engine.Txn) bool {
 	return true
 }
 
-// leastSent is the length from which the followers get the difference of a value that has no pages and is none. They
-// store a shorter one without reading the old one.
+// leastSent is the length from which the followers get only the difference of a value. They store a shorter one without
+// reading the old one. Of a page, and of a record that has pages, they get the difference at any length.
 const leastSent = 128
 
 // encode adds the change of an entry to Changes. This node's engine gets the same difference as the followers.
