@@ -121,6 +121,7 @@ func (x *started) Ran(result [][]byte) error {
 // takeResult makes the result of a command on another node this call's. It returns what the command waits for.
 func (c *call) takeResult(msg *message) (f datatype.WaitFor, waits bool) {
 	c.dropEvents()
+	c.called = nil // by a script's run on this node, which has not counted
 	c.missed = append(c.missed, msg.places()...)
 	c.W.Truncate(0)
 	c.W.Raw(msg.word())

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/resp"
 )
 
 // FuzzForwarded checks that no request of another node makes its reader fail, or yields a command that cannot run.
@@ -135,4 +136,17 @@ func allOf(t *table) (rows []*row) {
 		}
 	}
 	return rows
+}
+
+// TestAForwardedScriptPublishesOnce has a script whose run on this node has not counted, and that another node has run again.
+func TestAForwardedScriptPublishesOnce(t *testing.T) {
+	c := &call{called: &called{messages: []publication{{channelTopic, []byte("channel"), []byte("text")}}}}
+	c.W = resp.NewWriter(2, nil)
+	there := &forwarded{call: &call{srv: new(Server)}}
+	there.call.W = resp.NewWriter(2, nil)
+	msg := decodeMessage(there.result(nil))
+	c.takeResult(&msg)
+	if err := msg.end(); err != nil || c.called != nil {
+		t.Errorf("this node would publish %v, too; error %v", c.called, err)
+	}
 }
