@@ -21,6 +21,8 @@ func (s *Server) overlapOf(r *row) overlapKind {
 	switch {
 	case !r.onValues() || r.after != nil || r.has(blocking):
 		return noOverlap
+	case s.coordinator != nil && (r.isScript() || r.spec != nil && r.spec.Patterns): // it may use keys that it does not name
+		return noOverlap
 	case r.has(readonly):
 		return reading
 	case r.has(write) && (s.inOrder || s.coordinator != nil):
