@@ -27,3 +27,20 @@ func TestUnnamedKeysAreInOrder(t *testing.T) {
 		}
 	}
 }
+
+// TestTrackedReadAfterAWrite checks that a client's write does not end the tracking of the read behind it.
+func TestTrackedReadAfterAWrite(t *testing.T) {
+	n, f, _ := startCopies(t)
+	p, other, open := n.dial3(), n.dial(), make(chan struct{})
+	p.do("CLIENT TRACKING ON")
+	f.set(func() { f.hold = func(*coordinator.Call) { <-open } })
+	p.send("SET a 1", "GET a")
+	eventually(t, "the write is under way", func() bool { return f.began() > 0 })
+	n.front.Each(func(*resp.Session) bool { return true })
+	close(open)
+	for p.read() != bulkOf("1") { // an invalidation may precede it
+	}
+	if info := other.do("INFO stats"); !strings.Contains(info, "tracking_total_keys:1\r") {
+		t.Error("the key is not tracked")
+	}
+}

@@ -342,6 +342,9 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 		if blocked && c.Txn.Len() == 1 {
 			before = f.toFollow(hash, kind, overwrite)
 		}
+		if before != nil && before.kind == writing && c.tracks { // that write would end the tracking of the key
+			before = nil
+		}
 		if blocked && before == nil {
 			f.avoidBatch(hash, kind)
 			return f.wait(hash)
