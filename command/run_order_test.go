@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/exact"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -43,4 +45,33 @@ func TestTrackedReadAfterAWrite(t *testing.T) {
 	if info := other.do("INFO stats"); !strings.Contains(info, "tracking_total_keys:1\r") {
 		t.Error("the key is not tracked")
 	}
+}
+
+// delayingCopies decides each call at once, and then keeps it, as a leader does that delays the request to its followers.
+type delayingCopies struct {
+	*fakeCopies
+	delayed chan *coordinator.Call
+}
+
+func (f delayingCopies) Start(x *coordinator.Call) {
+	x.Txn.Begin(x.Step)
+	x.Txn.Load(0, new(record.Versioned), false)
+	x.Txn.RunStep()
+	if x.Step.(exact.Listener).Decided() {
+		f.delayed <- x
+		return
+	}
+	x.Txn.Finish(nil, 0, 0)
+}
+
+// TestClientLeavesBeforeItsWaitIsConfirmed checks that the node notices it at once. Otherwise the next push would serve it.
+func TestClientLeavesBeforeItsWaitIsConfirmed(t *testing.T) {
+	delayed := make(chan *coordinator.Call, 1)
+	n, _, _ := startCopies(t, func(s *Server) { s.coordinator = delayingCopies{s.coordinator.(*fakeCopies), delayed} })
+	p := n.dial()
+	p.send("BLPOP q 0")
+	x := <-delayed
+	defer x.Txn.Finish(nil, 0, 0)
+	p.Close()
+	eventually(t, "nobody waits", func() bool { return n.srv.waits.awaited.Load() == 0 })
 }

@@ -46,6 +46,7 @@ type started struct {
 	uncounted atomic.Bool             // the cross-client batch no longer counts in Server.inFlight
 	index     int                     // its index in the parent
 	wakers    atomic.Int32            // that Decided has begun and that have not ended; 1 less after Done
+	mayDelay  atomic.Bool             // startBlocking is running, and Decided has not asked for a delay yet
 
 	// The first memory of buf, args and keys, and of the open collections.
 	few struct {
@@ -106,8 +107,20 @@ func (w *worker) start(c *call, after *pendingKey) {
 		c.cl.last.Store(b.commands[len(b.commands)-1].row)
 	}
 	x.prepare()
-	if !x.follow(before) {
+	if c.row.has(blocking) {
+		x.startBlocking()
+	} else if !x.follow(before) {
 		w.srv.coordinator.Start(&x.request)
+	}
+}
+
+// startBlocking starts a command that may block, in a cluster. If that finds nothing at once, its end may be delayed. The
+// session must notice meanwhile that its client goes, or the next push would serve a closed connection.
+func (x *started) startBlocking() {
+	x.mayDelay.Store(true)
+	x.call.srv.coordinator.Start(&x.request)
+	if !x.mayDelay.Swap(false) {
+		x.later.UntilClosed()
 	}
 }
 
@@ -305,7 +318,7 @@ func (x *started) Decided() bool {
 		x.wakers.Add(1)
 		c.srv.wakeAt(places, x.leaveLast)
 	}
-	return c.blocked != nil
+	return c.blocked != nil && x.mayDelay.Swap(false)
 }
 
 // leaveLast is called after Done and after each waker. The last call leaves.
