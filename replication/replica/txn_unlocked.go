@@ -124,6 +124,7 @@ func (s *Store) runUnlocked(t *Txn) {
 		t.contention.met = run > 0
 		if run > 0 {
 			t.eng.Restart()
+			t.index.clear() // it may have keys of the last run
 		}
 		if s.decideUnlocked(t, t.nextScope()) {
 			return

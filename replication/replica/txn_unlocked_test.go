@@ -77,6 +77,31 @@ func TestLongConflict(t *testing.T) {
 	}
 }
 
+// TestLongStepFindsOtherKeys lets a long transaction use as many keys after a conflict as before it, but other ones. It
+// changes each key twice, and must see its first change.
+func TestLongStepFindsOtherKeys(t *testing.T) {
+	s, c := open(t)
+	for n := 1; n < 40; n++ {
+		runs := 0
+		name := func(i int) string { return strconv.Itoa(1000*n + 100*runs + i%n) }
+		do(s, c, long(func(x *replica.Txn) {
+			runs++
+			for i := range 2 * n {
+				key, _ := x.More(replica.KeyOf([]byte(name(i))))
+				add(x, key)
+			}
+			if runs == 1 {
+				set(s, c, "k", "changed", 0)
+			}
+		}), "k")
+		for i := range n {
+			if v, _ := get(s, c, name(i)); v != "2" {
+				t.Fatalf("key %d of %d is %q after %d runs", i, n, v, runs)
+			}
+		}
+	}
+}
+
 // TestLongStepCountsAtItsCommit counts the keys between the run of a long transaction and its commit.
 func TestLongStepCountsAtItsCommit(t *testing.T) {
 	c, e := &clock{}, &beforeStart{Engine: &refusing{Engine: memory.New(), slow: true}}
