@@ -202,6 +202,11 @@ func TestVersions(t *testing.T) {
 	note("set to the same")
 	do(s, c, func(t *replica.Txn) { t.Delete(0) }, "k")
 	note("deleted")
+	do(s, c, func(t *replica.Txn) {
+		t.Set(0, []byte("v"), 0)
+		t.Delete(0)
+	}, "k")
+	note("created and deleted in one transaction")
 	set(s, c, "k", "v", c.now()+10)
 	note("set with an expiry")
 	c.ms.Add(5)

@@ -77,6 +77,7 @@ type val struct {
 	data     []byte // a string that is not in pages, or the body of a collection
 	found    bool
 	changed  bool
+	deleted  bool // Delete has met a value
 	saved    bool // the engine gets a change of the entry
 	toggles  bool // the saved change creates or removes the key; never set in a replicated store
 	expireAt int64
@@ -261,6 +262,7 @@ func (t *Txn) SetExpiry(i int, expireAt int64) {
 // Delete deletes key i.
 func (t *Txn) Delete(i int) {
 	v := &t.vals[i]
+	v.deleted = v.deleted || v.found
 	v.kind = record.String
 	v.data = nil
 	v.found = false

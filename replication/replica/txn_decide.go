@@ -211,6 +211,9 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 		s.setState(&v.before, k, &old.Meta)
 	}
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
+	if v.deleted && !v.found && v.version == absent { // the key has existed only within the transaction
+		s.versionOfMissing(k).Add(1)
+	}
 	switch {
 	case v.found && v.changed:
 		t.put(v, k, c)
