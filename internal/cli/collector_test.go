@@ -12,15 +12,13 @@ func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cycles := make(chan uint64)
 		defer close(cycles)
-		percent, released := defaultPercent, 0
-		go collector{cycles, func(p int) int {
-			percent = p
-			return 0
-		}, func() { released++ }}.pace()
+		var percent, released atomic.Int64
+		percent.Store(defaultPercent)
+		go collector{cycles, func(p int) int { return int(percent.Swap(int64(p))) }, func() { released.Add(1) }}.pace()
 		for i, step := range []struct {
 			after             time.Duration
 			live              uint64 // in MB
-			percent, released int
+			percent, released int64
 		}{
 			{0, 1, 100, 0},
 			{time.Second, 1, 100, 0},
@@ -35,8 +33,8 @@ func TestPace(t *testing.T) {
 			<-time.After(step.after)
 			cycles <- step.live << 20
 			synctest.Wait()
-			if percent != step.percent || released != step.released {
-				t.Fatalf("after cycle %d GOGC is %d, and memory was released %d times", i, percent, released)
+			if percent.Load() != step.percent || released.Load() != step.released {
+				t.Fatalf("after cycle %d GOGC is %d, and memory was released %d times", i, percent.Load(), released.Load())
 			}
 		}
 	})
