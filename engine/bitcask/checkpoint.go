@@ -131,11 +131,11 @@ func (w *writeBack) write(t *engine.Txn, keep bool) {
 	was, r := splitLocation(old.Value)
 	en := &w.entries[0]
 	*en = entry{kind: kindPut, key: k, meta: old.Meta, body: r.value(), spoiled: r.has(damaged)}
-	e.removeLive(k, old.Value)
+	e.leaveSegment(k, was, r) // the engine's live bytes stay as they are
 	s, _ := e.wal.append(w.entries[:], false)
 	e.mark(was)
 	loc := location{off: en.off, segment: s.Number, value: uint32(len(en.body))}
-	e.addLive(s, k, loc.value)
+	s.addLive(nameSize(k), loc.value)
 	e.figures.writtenBack.Add(en.size())
 	w.wrote = true
 	if !keep {

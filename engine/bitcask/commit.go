@@ -183,6 +183,11 @@ func (e *Engine) addLive(s *segment, k *engine.Key, value uint32) {
 func (e *Engine) removeLive(k *engine.Key, encoded []byte) {
 	loc, r := splitLocation(encoded)
 	e.ledger.live.Add(-int64(len(k.Name)+metaSize) - r.size(loc))
+	e.leaveSegment(k, loc, r)
+}
+
+// leaveSegment counts that a value of the index needs neither its entry at loc nor its edits any more.
+func (e *Engine) leaveSegment(k *engine.Key, loc location, r resident) {
 	if r.has(dirty) {
 		e.ledger.dirty.Add(-r.dirtySize(k))
 	}

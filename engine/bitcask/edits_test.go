@@ -351,6 +351,26 @@ func TestHotValuesAreBounded(t *testing.T) {
 	must(t, e.Close())
 }
 
+// TestWriteBackKeepsLiveBytes reads the statistics while a write-back waits for the log.
+func TestWriteBackKeepsLiveBytes(t *testing.T) {
+	e := openEdited(t, quiet(newMemFS()))
+	must(t, modify(e, appending(text(1, 200)), "key1"))
+	must(t, modify(e, appending("!"), "key1"))
+	before, ended := e.ledger.live.Load(), make(chan error)
+	c := &checkpointer{}
+	c.init(e, c)
+	e.wal.mu.Lock()
+	go func() { ended <- c.run(placeOf("key1").Key("key1")) }()
+	eventually(t, "the write-back has begun", func() bool { return e.ledger.dirty.Load() == 0 })
+	during := e.ledger.live.Load()
+	e.wal.mu.Unlock()
+	must(t, <-ended)
+	if after := e.Stats().LiveBytes; during != before || after != before {
+		t.Errorf("%d live bytes became %d, and then %d", before, during, after)
+	}
+	must(t, e.Close())
+}
+
 // closedWith closes an engine, and returns the memory that it held.
 func (e *Engine) closedWith(t *testing.T) int64 {
 	n := e.HeldBytes()
