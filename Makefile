@@ -30,14 +30,14 @@ integration: ## tests with real processes: redis-cli, redis-benchmark, go-redis
 soak: ## the long forms of all tests
 	./check.sh --soak
 
-sim: ## one simulated run with its trace: make sim SEED=7, with LOGS=1 for one with logs, or CONTEST=1
-	go test ./sim -count=1 -v -run 'TestSeed$$' -seed $(SEED) $(if $(LOGS),-logs) $(if $(CONTEST),-contest)
+sim: ## one simulated run with its trace: make sim SEED=7, with LOGS=1 for one with logs, CONTEST=1 or GROUPS=1
+	go test ./sim -count=1 -v -run 'TestSeed$$' -seed $(SEED) $(if $(LOGS),-logs) $(if $(CONTEST),-contest) $(if $(GROUPS),-groups)
 
 sim-story: ## a change of the ring, as docs/internals/membership.md explains it
 	@go test ./sim -count=1 -v -run 'TestStory$$' -story | sed '/^===/d;/^---/,$$d'
 
 sim-long: ## 1,500 simulated runs of each kind; SEEDS and FIRST choose others
-	go test ./sim -count=1 -v -timeout 90m -run 'Test(Seeds|SeedsWithLogs|Contests)$$' -seeds $(or $(SEEDS),1500) -first $(or $(FIRST),0)
+	go test ./sim -count=1 -v -timeout 90m -run 'Test(Seeds|SeedsWithLogs|Contests|Groups)$$' -seeds $(or $(SEEDS),1500) -first $(or $(FIRST),0)
 	go test ./sim -count=1 -v -timeout 90m -run 'TestSchedules$$' -seeds $$(($(or $(SEEDS),1500) / 20 + 1)) -first $(or $(FIRST),0)
 
 FUZZTIME ?= 60s

@@ -9,6 +9,7 @@
 //
 // Goroutines: membership calls [Node]'s changed on a goroutine of its own, one view after the
 // other; what only changed uses needs no lock. [Node] owns those that watch the engine and
-// report progress, and one for each member of version 0.1.0 that is asked for its time. The
-// only lock is that of completeness; nothing is called while it is held but the disk.
+// report progress, and one for each member of version 0.1.0 that is asked for its time, and one
+// for each question of another member. Nothing is called while a lock is held, except the disk
+// under that of completeness.
 package cluster

@@ -71,6 +71,9 @@ const (
 	messageScores   = 4 // see scores.go
 	messageWake     = 5 // a database and the name of a key
 	messageSettings = 6 // see settings.go
+	messageAsk      = 7 // see questions.go
+	messageFetch    = 8
+	messageNote     = 9 // see command.Messenger
 )
 
 var errMessage = errors.New("malformed message")
@@ -101,6 +104,10 @@ func (n *Node) Handle(from peer.ID, born time.Duration, request []byte, answer f
 		answer(nil, nil)
 	case len(request) > 0 && request[0] == messageSettings:
 		answer(nil, n.commands.MergeSettings(request[1:]))
+	case len(request) > 0 && (request[0] == messageAsk || request[0] == messageFetch):
+		n.questions.handle(request, answer)
+	case len(request) > 0 && request[0] == messageNote:
+		answer(n.commands.TakeNote(ring.ID(from), request[1:]))
 	default:
 		answer(nil, errMessage)
 	}

@@ -76,6 +76,7 @@ type Node struct {
 	replication *replication.Node
 	complete    *completeness
 	timeout     liveTimeout
+	questions   questions
 
 	view     atomic.Pointer[membership.View] // the newest one; nil until Start
 	short    atomic.Pointer[shortSlots]      // see ownShort
@@ -126,6 +127,8 @@ func (n *Node) openReplication() (err error) {
 		Serve: func(b *coordinator.Batch, words [][]byte, done func([][]byte, engine.Position, error)) {
 			n.commands.Serve(b, words, done)
 		},
+		Changed: func(keys []engine.Key) { n.commands.WakeAll(keys) },
+		Spans:   func() bool { return n.commands.Settings().ForwardAll },
 	}
 	n.replication = replication.New(replication.Options{
 		Store: n.o.Store, Tasks: n.tasks, Transport: &n.transport, N: q.N, R: q.R, W: q.W, Sloppy: q.Sloppy, Timeout: n.o.Timeout,
@@ -155,6 +158,8 @@ func (n *Node) Coordinator() *coordinator.Coordinator { return n.replication.Coo
 // Start takes part in the cluster.
 func (n *Node) Start(e Entry) error {
 	n.commands = e.Commands
+	n.questions.answer = e.Commands.Answer
+	n.questions.hold = func() time.Duration { return n.timeout.shortest() / 4 }
 	n.agreement = membership.NewAgreement(n.tellView)
 	now := n.o.Store.Time()
 	frame, waiting := frameBounds(n.o.Quorum.N)
@@ -195,6 +200,7 @@ func (n *Node) Start(e Entry) error {
 	n.every(progressEvery, func(now time.Time) {
 		n.report(now)
 		n.resendUsers()
+		n.questions.expire(now)
 	})
 	if n.o.Refusal != nil {
 		n.every(standbyTick, n.watchEngine)
@@ -229,6 +235,7 @@ func (n *Node) Close() error {
 	}
 	close(n.closing)
 	n.watching.Wait()
+	n.questions.close()
 	n.replication.Close()
 	if n.pool != nil {
 		var all sync.WaitGroup

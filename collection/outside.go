@@ -97,6 +97,7 @@ func (t *tree) each(p *page, depth int, f func(p *page)) {
 	if !p.has(branches) {
 		return
 	}
+	t.announce(p, pageHead)
 	for off := pageHead; off < len(p.b); {
 		child := t.child(p, off, depth)
 		f(child)

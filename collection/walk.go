@@ -36,13 +36,19 @@ func (t *tree) returnPlace(at *place) { t.spare = at.path }
 
 // ahead announces the leaves that follow below the same branch.
 func (t *tree) ahead(at *place) {
+	above := at.path[len(at.path)-1]
+	t.announce(above.page, above.off)
+}
+
+// announce announces the children of a branch from an offset on.
+func (t *tree) announce(branch *page, from int) {
 	s := t.pages
 	if s.name == 0 || s.store == nil {
 		return
 	}
-	pages, above := s.wanted[:0], at.path[len(at.path)-1]
-	for off := above.off; off < len(above.page.b); {
-		id, _, next := above.page.child(off)
+	pages := s.wanted[:0]
+	for off := from; off < len(branch.b); {
+		id, _, next := branch.child(off)
 		pages, off = append(pages, id), next
 	}
 	s.wanted = pages

@@ -10,7 +10,12 @@ import (
 // Slots is the number of slots of a space, as in Redis Cluster.
 const Slots = 16384
 
-// Spaces is the number of spaces. Each has keys of its own. Space 0 is the only one that 0.1.0 knows.
+// SpaceCount is the number of spaces. Each has keys of its own. Space 0 is the only one that 0.1.0 knows.
+const SpaceCount = 56
+
+// Spaces is the number of spaces that version 0.2.0 knows.
+//
+// Deprecated: Use SpaceCount.
 const Spaces = 50
 
 // MaxKey and MaxValue bound an entry, in bytes. A value is the encoded record: a client's value of

@@ -65,6 +65,8 @@ type Logs struct {
 	Lost     bool
 	SetAside func(ctx context.Context, former string) error
 	Serve    func(b *coordinator.Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
+	Changed  func([]engine.Key)
+	Spans    func() bool
 }
 
 // Node is one node's part in replication.
@@ -140,7 +142,8 @@ func (n *Node) newLogs() *exact.Log {
 		},
 		LiveTimeout: o.LiveTimeout, RepairLimit: n.repairLimit, RebalanceLimit: n.rebalanceLimit,
 		// With more than three copies, the record of a conditional command that has failed can hide one that has succeeded.
-		Needed:   o.N > 3 && 2*o.W > o.N,
+		Needed:  o.N > 3 && 2*o.W > o.N,
+		Changed: o.Logs.Changed, Spans: o.Logs.Spans,
 		SetAside: o.Logs.SetAside, Progress: n.progressed, Tasks: o.Tasks, Random: o.Random, Log: o.Log, Faults: o.Faults.Logs,
 	})
 }

@@ -14,6 +14,7 @@ type owners struct {
 	first    *table    // of the current ring
 	second   *table    // of the other ring in which writes need copies; nil: there is none
 	draining []ring.ID // members that are about to stop
+	gone     []ring.ID // see View.Gone
 }
 
 // table has the owners of each slot in one ring. Neighbouring slots share a list.
@@ -25,7 +26,7 @@ type table struct {
 
 // ownersOf reuses the tables of previous for rings that have not changed.
 func ownersOf(v *View, previous *owners) *owners {
-	o := &owners{self: v.Self, decision: v.Decision, first: tableOf(v.Ring, previous)}
+	o := &owners{self: v.Self, decision: v.Decision, gone: v.Gone, first: tableOf(v.Ring, previous)}
 	if v.Second != nil {
 		o.second = tableOf(v.Second, previous)
 	}

@@ -35,7 +35,10 @@ func (c *cluster) ownersOf(key string) (all []*node) {
 
 // keys returns the keys of the run, without the objects.
 func (c *cluster) keys() []string {
-	if c.o.Schedule != nil {
+	switch {
+	case c.o.Groups:
+		return groupKeys
+	case c.o.Schedule != nil:
 		return c.pairs
 	}
 	return allKeys()

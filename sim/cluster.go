@@ -31,6 +31,7 @@ type Options struct {
 	Long      bool          // the coordinator does not use its quick ways
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
+	Groups    bool          // clients run transactions on several slots, and faults are aimed at their steps; needs Logs
 	Older     int           // so many nodes run version 0.2.0 until their first restart
 	Schedule  *Schedule     // if not nil, it takes the place of the clients and of the faults above
 	Finale    Finale        // what an operator does after the checks, before they are repeated
@@ -103,6 +104,7 @@ type cluster struct {
 	history *history
 	harm    *harm
 	council *council
+	groups  *groups // nil unless Options.Groups is set
 
 	pairs     []string      // the keys of a Schedule
 	healed    time.Duration // when the last fault had ended
@@ -118,6 +120,7 @@ type Result struct {
 	Ops, OK int    // numbers of operations of clients, and of those that succeeded
 	Took    time.Duration
 	Harm    map[string]int // number of injected faults by kind
+	Cases   map[string]int // of a run with groups: how often it has reached each of them
 	// The numbers of dead records that were deleted, and of long ones that were shortened, before everything was
 	// healed. They are those of the processes that ran then.
 	Reaped, Shortened int64
@@ -132,9 +135,12 @@ func Run(o Options) Result {
 	c.w.tell("%v", &o)
 	c.begin()
 	c.harm = newHarm(c)
-	if o.Schedule != nil {
+	switch {
+	case o.Groups:
+		c.groups.play()
+	case o.Schedule != nil:
 		c.playRounds()
-	} else {
+	default:
 		c.work(c.w.now + o.Work)
 		c.harm.begin(c.w.now + o.Work)
 		c.w.run(c.w.now + o.Work + patience + time.Second)
@@ -146,7 +152,7 @@ func Run(o Options) Result {
 			r.Reaped, r.Shortened = r.Reaped+x.Reaped, r.Shortened+x.Shortened
 		}
 	}
-	if o.Schedule == nil {
+	if o.Schedule == nil && !o.Groups {
 		c.harm.end()
 	}
 	c.checkAtRest()
@@ -165,6 +171,9 @@ func Run(o Options) Result {
 			r.OK++
 		}
 	}
+	if o.Groups {
+		c.groups.count(&r)
+	}
 	for _, n := range c.nodes {
 		r.Lost += n.disk.lost
 	}
@@ -179,6 +188,8 @@ func (c *cluster) checkAtRest() {
 		return
 	}
 	switch {
+	case c.o.Groups:
+		c.groups.check()
 	case c.o.Schedule != nil:
 		c.checkPairs()
 	case c.o.Logs:
@@ -224,6 +235,9 @@ func newCluster(o *Options, t *trace) *cluster {
 		members = append(members, m)
 	}
 	c.net.nodes = c.nodes
+	if o.Groups {
+		c.groups = newGroups(c)
+	}
 	c.council = newCouncil(c, members)
 	for _, n := range c.nodes {
 		n.council = c.council

@@ -94,6 +94,9 @@ func (x *council) decide(d change.Decision) {
 	}
 	x.publish(rings, second)
 	x.c.o.Bugs.decided(x.c, d.Number)
+	if x.c.groups != nil {
+		x.c.groups.ringChanged(last, rings)
+	}
 	x.c.w.tell("RING %s", x.describe(d, rings))
 }
 

@@ -21,6 +21,8 @@ type network struct {
 	held            []message
 	lateBy          time.Duration // the longest delay of a late message; 0: latest
 	spread          time.Duration // the longest extra delay, by which messages overtake each other
+
+	takes func(*message) bool // if not nil, it sees each call. If it returns true, it delivers that itself
 }
 
 // The delays of messages.
@@ -99,6 +101,9 @@ func (n *network) send(m message) {
 	}
 	if m.kind == call && n.holds != nil && n.holds(&m) {
 		n.held = append(n.held, m)
+		return
+	}
+	if m.kind == call && n.takes != nil && n.takes(&m) {
 		return
 	}
 	d := n.delay(&m)

@@ -13,6 +13,7 @@ import (
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/repair"
 	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/ring"
 	"github.com/rldb/rldb/sim/coroutine"
 )
@@ -49,6 +50,7 @@ type process struct {
 	stopped bool     // by SIGSTOP
 	held    []func() // what must happen when it continues
 	atOnce  bool     // the disk answers immediately, because the caller cannot wait for events
+	flushes int      // as long as there are any, the disk answers immediately, too
 	idle    bool     // a call of replication.Idle is due
 
 	tasks       *coroutine.Tasks
@@ -61,6 +63,7 @@ type process struct {
 	replication *replication.Node
 	news        *news               // the newest that it knows
 	members     coordinator.Members // the members by which commands are routed
+	group       slotlog.Group       // the last one that it has begun as the sequencer
 	ops         []*operation        // operations of clients that have not ended
 }
 
@@ -141,6 +144,9 @@ func (p *process) replicate(log *slog.Logger) {
 		own.Logs = &replication.Logs{Keeper: &n.disk.logs, Serve: p.serve, Lost: n.disk.logs != nil && !p.intact()}
 		own.Logs.SetAside = n.setAside
 	}
+	if g := n.council.c.groups; g != nil {
+		g.wire(p, &own)
+	}
 	if o.Schedule != nil && o.Schedule.Pieces {
 		own.Faults.Logs.SmallParts = true
 	}
@@ -187,7 +193,7 @@ func (p *process) sweep() {
 func (p *process) diskDelay() time.Duration {
 	w := p.node.w
 	switch {
-	case p.atOnce || p.store != nil && p.store.Sealed(): // Store.Empty cannot wait for events either
+	case p.atOnce || p.flushes > 0 || p.store != nil && p.store.Sealed(): // Store.Empty cannot wait for events either
 		return 0
 	case p.node.slow && w.one(2):
 		return w.between(time.Millisecond, 60*time.Millisecond)

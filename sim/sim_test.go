@@ -18,6 +18,7 @@ var (
 	wipes      = flag.Bool("wipes", false, "with -seed: disks are wiped more often, as where faults are planted")
 	withLogs   = flag.Bool("logs", false, "with -seed: the slots have logs")
 	contest    = flag.Bool("contest", false, "with -seed: as in TestContests")
+	withGroups = flag.Bool("groups", false, "with -seed: as in TestGroups")
 	plantedToo = flag.Bool("planted", false, "look for planted faults under the race detector, too")
 	first      = flag.Uint64("first", 0, "the first one of them")
 )
@@ -44,11 +45,12 @@ func TestSeedsThatHaveFailed(t *testing.T) {
 	})
 }
 
-func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
+// runSeeds returns the number of its runs, and how often they have reached each case.
+func runSeeds(t *testing.T, of func(seed uint64) Options, short int) (n int, cases map[string]int) {
 	if *oneSeed >= 0 {
 		t.Skip("TestSeed runs one")
 	}
-	n := *seeds
+	n, cases = *seeds, map[string]int{}
 	switch {
 	case n != 0:
 	case os.Getenv("RLDB_SOAK") != "":
@@ -63,6 +65,9 @@ func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 		undecided += r.Undecided
 		for what, n := range r.Harm {
 			harm[what] += n
+		}
+		for what, n := range r.Cases {
+			cases[what] += n
 		}
 		ops += r.Ops
 		ok += r.OK
@@ -81,6 +86,7 @@ func runSeeds(t *testing.T, of func(seed uint64) Options, short int) {
 	if ok < ops/2 {
 		t.Errorf("%d of %d operations were answered OK", ok, ops)
 	}
+	return n, cases
 }
 
 // longRun is how many seeds a soak runs.
@@ -130,6 +136,9 @@ func report(t *testing.T, o *Options, r *Result) {
 	if o.Contest {
 		logs = " CONTEST=1"
 	}
+	if o.Groups {
+		logs = " GROUPS=1"
+	}
 	t.Errorf("%v%s\nthe end of its trace:\n%s(%s shows all of it)", o, text, r.Tail,
 		cmp.Or(o.Repeat, fmt.Sprintf("make sim SEED=%d%s", o.Seed, logs)))
 }
@@ -145,6 +154,9 @@ func TestSeed(t *testing.T) {
 	}
 	if *contest {
 		o = OptionsOfAContest(o.Seed)
+	}
+	if *withGroups {
+		o = OptionsWithGroups(o.Seed)
 	}
 	if *wipes {
 		o.Wipes, o.Pace = true, 400*time.Millisecond
@@ -167,6 +179,9 @@ func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed := range uint64(min(6, shortRun/2)) {
 		o := OptionsOf(seed)
 		o.Logs = seed%2 == 1
+		if seed%4 == 0 {
+			o = OptionsWithGroups(seed)
+		}
 		a, b := Run(o), Run(o)
 		if a.Sum != b.Sum || a.Lines != b.Lines || a.Tail != b.Tail {
 			t.Errorf("seed %d: %d lines, sum %x; then %d lines, sum %x", seed, a.Lines, a.Sum, b.Lines, b.Sum)

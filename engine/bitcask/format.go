@@ -83,7 +83,7 @@ func splitName(b []byte, spaced bool) (space uint8, name []byte, ok bool) {
 	if !spaced {
 		return 0, b, true
 	}
-	if len(b) == 0 || b[0] == 0 || b[0] >= engine.Spaces {
+	if len(b) == 0 || b[0] == 0 || b[0] >= engine.SpaceCount {
 		return 0, nil, false
 	}
 	return b[0], b[1:], true

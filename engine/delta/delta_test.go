@@ -111,7 +111,7 @@ func TestList(t *testing.T) {
 		l.Reset()
 		for i := range all {
 			a := &all[i]
-			a.Slot, a.Space = a.Slot%engine.Slots, a.Space%engine.Spaces
+			a.Slot, a.Space = a.Slot%engine.Slots, a.Space%engine.SpaceCount
 			l.Add(&engine.Key{Slot: a.Slot, Space: a.Space, Name: a.Name}, a.Check, &a.Was, &a.Is, a.Edit)
 		}
 		err := Each(l.Bytes(), func(it *Item) error {
@@ -148,7 +148,7 @@ func FuzzList(f *testing.F) {
 	f.Fuzz(func(t *testing.T, list []byte) {
 		_ = Each(list, func(it *Item) error {
 			it.ApplyMeta(new(engine.Meta))
-			if it.Key.Space >= engine.Spaces || it.Key.Slot >= engine.Slots || len(it.Key.Name) > len(list) {
+			if it.Key.Space >= engine.SpaceCount || it.Key.Slot >= engine.Slots || len(it.Key.Name) > len(list) {
 				t.Fatalf("key %+v", it.Key)
 			}
 			return nil

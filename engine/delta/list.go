@@ -125,7 +125,7 @@ func (r *reader) item(it *Item) bool {
 	flags, k := r.number(), &it.Key
 	if flags&newPlace != 0 {
 		place := r.number()
-		if place>>slotBits >= engine.Spaces {
+		if place>>slotBits >= engine.SpaceCount {
 			return false
 		}
 		k.Slot, k.Space = uint16(place%engine.Slots), uint8(place>>slotBits)

@@ -220,7 +220,7 @@ func testScanResumes(t *testing.T, open Open) {
 func testDrop(t *testing.T, open Open) {
 	e := opened(t, open)
 	w := twin{}
-	places := []Place{{Slot: 0}, {Slot: 64}, {Slot: 65}, {Slot: 128}, {64, 1}, {65, engine.Spaces - 1}}
+	places := []Place{{Slot: 0}, {Slot: 64}, {Slot: 65}, {Slot: 128}, {64, 1}, {65, engine.SpaceCount - 1}}
 	for i := range 6000 {
 		w.put(t, e, places[i%len(places)].Key(fmt.Sprint(i)), "value")
 	}

@@ -57,7 +57,7 @@ type machine struct {
 var (
 	drawSlot  = rapid.SampledFrom([]uint16{0, 1, 64, 65, 8191, 8192, engine.Slots - 1})
 	drawPlace = rapid.Custom(func(rt *rapid.T) Place {
-		return Place{drawSlot.Draw(rt, "slot"), rapid.SampledFrom([]uint8{0, 0, 1, engine.Spaces - 1}).Draw(rt, "space")}
+		return Place{drawSlot.Draw(rt, "slot"), rapid.SampledFrom([]uint8{0, 0, 1, engine.SpaceCount - 1}).Draw(rt, "space")}
 	})
 	drawHash = rapid.SampledFrom([]uint64{
 		0, 1, 1 << 26, 1 << 31, 1 << 32, 1 << 58, 1 << 63, 1<<63 + 1, math.MaxUint64 - 1, math.MaxUint64,

@@ -79,7 +79,7 @@ func (c *valueCache) fits(name, value []byte) bool { return len(name)+len(value)
 
 // bucket returns the list for k. It does not use k.Hash, because a client can find names for which that is equal.
 func (c *valueCache) bucket(k *engine.Key) *atomic.Pointer[cached] {
-	sum := uint32(maphash.Bytes(c.seed, k.Name)) + uint32(k.Slot)*engine.Spaces + uint32(k.Space)
+	sum := uint32(maphash.Bytes(c.seed, k.Name)) + uint32(k.Slot)*engine.SpaceCount + uint32(k.Space)
 	return &c.buckets[sum%uint32(len(c.buckets))]
 }
 

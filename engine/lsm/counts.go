@@ -13,8 +13,8 @@ import (
 // counts has the number of entries of each slot, the number of bytes of their names, metas and values,
 // and the sums of both. The counts of a slot change under its lock, and are read without it.
 type counts struct {
-	slots  slotCounts                                // of space 0
-	others [engine.Spaces]atomic.Pointer[slotCounts] // of the other spaces, from their first use on
+	slots  slotCounts                                    // of space 0
+	others [engine.SpaceCount]atomic.Pointer[slotCounts] // of the other spaces, from their first use on
 	all    count
 }
 
@@ -80,7 +80,7 @@ func liveBytes(name, value int) int64 { return int64(name + valueHead + value) }
 // encode returns the counts in the form that is stored by a clean stop: number, keys and bytes of every
 // slot that is not empty. The slots of a space have the numbers from space * engine.Slots on.
 func (c *counts) encode() (b []byte) {
-	for space := range uint8(engine.Spaces) {
+	for space := range uint8(engine.SpaceCount) {
 		s := c.of(space)
 		for i := 0; s != nil && i < engine.Slots; i++ {
 			if keys := s[i].keys.Load(); keys != 0 {
@@ -105,7 +105,7 @@ func (c *counts) decode(b []byte) bool {
 			}
 			b = b[n:]
 		}
-		if v[0] >= engine.Spaces*engine.Slots {
+		if v[0] >= engine.SpaceCount*engine.Slots {
 			return false
 		}
 		c.add(uint16(v[0]%engine.Slots), uint8(v[0]/engine.Slots), int64(v[1]), int64(v[2]))
@@ -158,7 +158,7 @@ func getCopy(db *pebble.DB, key string) ([]byte, error) {
 
 // rebuild counts all entries.
 func (c *counts) rebuild(db *pebble.DB) error {
-	for space := range uint8(engine.Spaces) {
+	for space := range uint8(engine.SpaceCount) {
 		for slot := range uint16(engine.Slots) {
 			c.clear(slot, space)
 		}

@@ -70,7 +70,7 @@ func parseKey(b []byte) (k engine.Key, ok bool) {
 	k.Slot, b = binary.BigEndian.Uint16(b), b[2:]
 	if k.Slot&spaceFlag != 0 {
 		k.Slot, k.Space, b = k.Slot&^spaceFlag, b[0], b[1:]
-		if len(b) < 8 || k.Space == 0 || k.Space >= engine.Spaces {
+		if len(b) < 8 || k.Space == 0 || k.Space >= engine.SpaceCount {
 			return k, false
 		}
 	}

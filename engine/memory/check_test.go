@@ -32,7 +32,7 @@ type census struct {
 
 func verifyShard(s *shard, number int) error {
 	c := census{shard: s, number: number, seen: map[ref]class{}}
-	for place := range uint16(engine.Spaces * slotsPerShard) {
+	for place := range uint16(engine.SpaceCount * slotsPerShard) {
 		if s.rootIfAny(place) == nil {
 			continue
 		}

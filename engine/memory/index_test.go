@@ -177,7 +177,7 @@ func TestNoAllocation(t *testing.T) {
 // its own.
 func TestPlaces(t *testing.T) {
 	for slot := range uint16(engine.Slots) {
-		for space := range uint8(engine.Spaces) {
+		for space := range uint8(engine.SpaceCount) {
 			place := placeOf(slot, space)
 			if gotSlot, gotSpace := slotAt(shardOf(slot), place); gotSlot != slot || gotSpace != space {
 				t.Fatalf("slot %d of space %d is at place %d of shard %d, where slot %d of space %d is",

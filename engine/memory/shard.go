@@ -46,10 +46,10 @@ type shard struct {
 	live    int64
 	keys    int64
 	heap    heap
-	scratch []cell                                        // cells of a table that is being rebuilt
-	marked  []engine.Key                                  // of started transactions: see started.go
-	roots   [slotsPerShard]root                           // of space 0
-	others  [(engine.Spaces + 1) / 2]atomic.Pointer[pair] // of the other spaces, from their first use on
+	scratch []cell                                            // cells of a table that is being rebuilt
+	marked  []engine.Key                                      // of started transactions: see started.go
+	roots   [slotsPerShard]root                               // of space 0
+	others  [(engine.SpaceCount + 1) / 2]atomic.Pointer[pair] // of the other spaces, from their first use on
 }
 
 // rootIfAny returns the root of a place, or nil if its space was never used. It needs no lock.

@@ -35,7 +35,7 @@ func (c *Coordinator) Clear(slots *replica.SlotSet) (int64, error) {
 		}
 	}
 	var err error
-	x.done.keys, err = c.clearLogged(all)
+	x.done.keys, err = c.clearLogged(0, all)
 	for some := range slices.Chunk(all, clearSlots) {
 		if err == nil {
 			err = x.clearSlots(some)

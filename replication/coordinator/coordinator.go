@@ -103,8 +103,8 @@ func New(o Options) *Coordinator {
 // Quorum is the number of copies that a command needs. 0 stands for the cluster's setting.
 type Quorum struct{ R, W int }
 
-// Call is one transaction of a command. Unless it has Parts, all of its keys must be in one slot. The Call and its Txn must not change until
-// the step's Done was called.
+// Call is one transaction of a command. Unless it has Parts or AnySlots, all of its keys must be in one slot. The Call and its
+// Txn must not change until the step's Done was called.
 type Call struct {
 	// Frees makes a deletion replace expired values, too, so that their bytes are free at once.
 	Frees bool
@@ -136,6 +136,7 @@ type Call struct {
 	Separate           bool    // see exact.Job
 	Command            Command // for another node, which may have to run it in place of the step
 	Anywhere           bool    // it is sent to an owner if this node is none
+	AnySlots           bool    // its keys may be in several slots
 	Batch              *Batch  // in which another node has sent it; may be nil
 
 	// Exact says that a read is about keys of any type, as TYPE, EXISTS and TTL are. Like a read of collections, it is
@@ -170,11 +171,9 @@ func (c *Coordinator) Start(x *Call) {
 		c.startParts(x)
 		return
 	}
-	for i := 1; i < t.Len(); i++ {
-		if t.KeyAt(i).Slot != t.KeyAt(0).Slot {
-			t.Finish(errSlots, 0, 0)
-			return
-		}
+	if t.Len() > 1 && !t.InOneSlot() || x.Batch != nil && x.Batch.Sequenced {
+		c.startAcross(x)
+		return
 	}
 	logged := !x.beside && c.needsLog(x)
 	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, !logged && (x.Overwrite || !t.Writes()))

@@ -28,6 +28,9 @@ type (
 // ErrElsewhere ends a Call with a Batch that has had no effect, and that its sender must have run elsewhere.
 var ErrElsewhere = exact.ErrElsewhere
 
+// ErrSpread has the text of the error for a key of a database that has been spread: see replica.ErrSpread.
+var ErrSpread = &Error{exact.ErrSpread.Text}
+
 var (
 	errLogged     = errors.New("coordinator: the command must go through the log")
 	errNoLog      = &Error{"ERR this node has only strings in database 0"}
@@ -83,7 +86,8 @@ func (c *Coordinator) jobOf(x *Call) *exact.Job {
 	if x.Txn.Writes() {
 		x.number = x.enter()
 	}
-	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x), Separate: x.Separate}
+	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x), Separate: x.Separate,
+		AnySlots: x.AnySlots}
 	return &x.job
 }
 
@@ -124,7 +128,7 @@ func (r *route) weak() bool { return 2*r.W <= len(r.owners) }
 func (c *Coordinator) mayDoWithout(x *Call) bool {
 	t := x.Txn
 	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, true)
-	if err != nil || x.Collections || t.KeyAt(0).Space != 0 || x.Batch != nil {
+	if err != nil || x.Collections || t.KeyAt(0).Space != 0 || x.Batch != nil || !t.InOneSlot() {
 		return false
 	}
 	return r.weak() || r.lenient() && (x.Overwrite || !t.Writes() && !x.readsExactly())
@@ -305,8 +309,13 @@ func (c *Coordinator) ClearDatabase(d uint8) (int64, error) {
 	return n, c.fromLog(err)
 }
 
-// clearLogged deletes the logged keys of some slots.
-func (c *Coordinator) clearLogged(slots []uint16) (n int64, err error) {
+// ClearSpread deletes the keys that a spread database has in some slots, which must be in ascending order.
+func (c *Coordinator) ClearSpread(database uint8, slots []uint16) (int64, error) {
+	return c.clearLogged(database, slots)
+}
+
+// clearLogged deletes the logged keys that a database has in some slots.
+func (c *Coordinator) clearLogged(database uint8, slots []uint16) (n int64, err error) {
 	if c.o.Log == nil || !c.o.Log.TakesStrings() {
 		return 0, nil
 	}
@@ -320,7 +329,7 @@ func (c *Coordinator) clearLogged(slots []uint16) (n int64, err error) {
 	}
 	var deleted atomic.Int64
 	err = task.Each(context.Background(), c.o.Tasks, clearAhead, slots, func(_ context.Context, slot uint16) error {
-		n, err := c.o.Log.Clear(slot, 0)
+		n, err := c.o.Log.Clear(slot, database)
 		deleted.Add(n)
 		return err
 	})

@@ -303,6 +303,9 @@ func (c *copying) compare() (err error) {
 	s := c.f.l.s
 	var ranges []listed
 	for _, space := range replica.Spaces(s.n) {
+		if replica.IsSpreadSpace(space) && !s.l.advanced.Load() { // these are empty, and version 0.2.0 does not know them
+			continue
+		}
 		for from, more := uint64(0), true; more; {
 			page, err := s.list(c.t, replica.Range{Space: space, From: from, Last: math.MaxUint64}, rangeEntries, true)
 			if err != nil {
@@ -310,7 +313,7 @@ func (c *copying) compare() (err error) {
 			}
 			ranges = append(ranges, listed{replica.Range{Space: space, From: from, Last: page.Last}, page.Items})
 			from, more = page.Last+1, page.Last != math.MaxUint64
-			for len(ranges) == rangesAtOnce {
+			for fillsRequest(ranges) {
 				ranges, err = c.compareRanges(ranges)
 				if err != nil {
 					return err
@@ -322,6 +325,18 @@ func (c *copying) compare() (err error) {
 		ranges, err = c.compareRanges(ranges)
 	}
 	return err
+}
+
+// fillsRequest reports whether a request has no room for a further range. Empty ranges of spread databases have room of
+// their own, so that they cost no round trip.
+func fillsRequest(ranges []listed) bool {
+	extra := 0
+	for _, x := range ranges {
+		if replica.IsSpreadSpace(x.Space) && len(x.items) == 0 {
+			extra++
+		}
+	}
+	return len(ranges)-min(extra, replica.Databases) >= rangesAtOnce
 }
 
 // compareRanges compares some ranges, and returns the rest of each that the follower's answer does not cover.
@@ -392,8 +407,8 @@ func (c *copying) differ(space uint8, own []replica.Item, names [][]byte, theirs
 // compare answers a request of compareRanges.
 func (s *slot) compare(t task.Tasks, request []byte) (answer []byte, err error) {
 	r := slotlog.NewReader(request)
-	for n := 0; r.More() && n < rangesAtOnce; n++ {
-		x, sum := replica.Range{Space: uint8(r.Below(engine.Spaces)), From: r.Fixed(), Last: r.Fixed()}, r.Fixed()
+	for n := 0; r.More() && n < rangesAtOnce+replica.Databases; n++ {
+		x, sum := replica.Range{Space: uint8(r.Below(engine.SpaceCount)), From: r.Fixed(), Last: r.Fixed()}, r.Fixed()
 		page, err := s.list(t, x, 2*rangeEntries, true)
 		if err != nil {
 			return nil, err

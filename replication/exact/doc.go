@@ -15,6 +15,9 @@
 //
 // The commands of a pipeline skip the queue if their slots are idle, and then need less memory (try.go).
 //
+// Jobs on several slots go to the sequencer (sequencer.go), which runs them in groups (group.go, call.go). The leader of each
+// slot holds it for the group meanwhile (hold.go, inquire.go).
+//
 // A leader that is deposed asks its successor which of its writes have taken effect, and runs the other jobs again
 // (doubt.go). A follower that has missed writes gets what differs (copy.go). Surveys find such followers in slots that
 // nobody uses (survey.go).
@@ -23,7 +26,7 @@
 // the other, and begins each without the lock.
 //
 // Goroutines. Most work runs on the goroutine that brings a job or a message. The Log owns three loops (ticks, surveys,
-// sweeps), and short tasks for elections, moves, undos, doubts and copies. Close waits for all of them.
+// sweeps), and short tasks for elections, moves, undos, doubts, copies and groups. Close waits for all of them.
 //
 // Locks. slot.mu guards a slot with its leadership and followers. Log.mu and the locks of the outboxes are leaves. No
 // lock is held while a step, the engine or the transport is called. Only the job, request or task that has
@@ -32,7 +35,7 @@
 // Invariants:
 //   - A job that ends without an error has taken effect exactly once, and a quorum has everything that it has seen.
 //   - After ErrInDoubt it has taken effect at most once, or will. After any other error it has had no effect.
-//   - The jobs that one node starts for a slot take effect in that order.
+//   - The jobs that one node starts for a slot take effect in that order. That does not hold for jobs on several slots.
 //
 // Tests. The tables in rules_test.go name the rules that one node follows. Package sim runs whole clusters with faults,
 // and checks the invariants above: see docs/internals/testing.md. If a seed fails there, run the tables first.

@@ -33,6 +33,10 @@ func (s *slot) stepDown() action {
 		}
 		jobs = append(jobs, j)
 	}
+	// Jobs behind an intent cannot run here until its finish, which goes to the successor. They must not depose that.
+	for j := s.sent.head; j != nil && l.hold.intent; j = j.next {
+		j.Batch.refuse(ring.ID{})
+	}
 	awaitingAll := l.awaitingAll.take(anyJob)
 	if own {
 		s.doubts++

@@ -125,7 +125,7 @@ func (l *Log) livesOf(ids []ring.ID) []uint64 {
 // takeLead stores this node's promise with the first write of the term, and sends that. It releases the slot.
 func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.Voters, term slotlog.Term) error {
 	l := &leadership{s: s, self: v.Self, term: term, unanimous: voters.AllAnswered(&o), owners: o}
-	l.followers = l.few[:0]
+	l.followers, l.used = l.few[:0], s.l.o.Store.Clock().Report()
 	for _, id := range o.All() {
 		if id == v.Self {
 			continue
@@ -169,7 +169,10 @@ func (s *slot) takeLead(t task.Tasks, v *View, o slotlog.Owners, voters slotlog.
 	s.mu.Unlock()
 	s.l.counts.elections.Add(1)
 	l.publish(nil, &journal)
-	err = l.reclaim(t)
+	err = l.loadIntent(t)
+	if err == nil {
+		err = l.reclaim(t)
+	}
 	if err != nil {
 		s.change(func() { l.ended = true })
 	}

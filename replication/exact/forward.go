@@ -14,7 +14,8 @@ import (
 // jobs that the leader refuses can go elsewhere in their order.
 //
 // A message of kindRun has the number of the batch, the slot, and for each job its op, its argument and its words. The
-// words of other ops than opCommand are their keys, each after a byte for its space.
+// words of other ops than opCommand are their keys, each after a byte for its space. The jobs of groups have a
+// slotlog.GroupMessage before those.
 //
 // The outcome of a batch has the owner that leads instead, or nothing, and for each job a code, a number and words. The
 // first byte of an answer says what follows:
@@ -71,6 +72,10 @@ func (r *results) give(i int, j *Job) error {
 		return j.Command.Ran(x.words)
 	case j.op == opLook:
 		return j.readValues(x.words)
+	case j.op == opLock, j.op == opFetch:
+		var err error
+		j.part.answer, err = slotlog.DecodeGroupMessage(slices.Concat(x.words...))
+		return err
 	default:
 		j.number = x.number
 		return nil
@@ -82,7 +87,7 @@ func errorOf(words [][]byte) error {
 	if len(words) != 1 {
 		return ErrInDoubt
 	}
-	for _, known := range []*Error{ErrNoMajority, ErrInDoubt} {
+	for _, known := range []*Error{ErrNoMajority, ErrInDoubt, ErrSpans, errUnconfirmed, errGroupEnded} {
 		if known.Text == string(words[0]) {
 			return known
 		}
@@ -102,7 +107,7 @@ func (s *slot) forward(to ring.ID) action {
 	}
 	return actionFunc(func() {
 		done := func(r results) { s.forwarded(to, jobs, r) }
-		s.l.send(to, s.n, jobs, func(r results) {
+		s.l.send(to, s.address(), jobs, func(r results) {
 			if r.term != 0 && !r.lost {
 				s.awaitWrites(r, done)
 			} else {
@@ -250,6 +255,9 @@ func (j *Job) words() (words [][]byte) {
 	if j.op == opCommand {
 		return j.Command.Words()
 	}
+	if j.part != nil {
+		words = append(words, j.part.Append(nil))
+	}
 	for _, k := range j.keys {
 		words = append(words, append([]byte{k.Space}, k.Name...))
 	}
@@ -259,7 +267,7 @@ func (j *Job) words() (words [][]byte) {
 // keysOf returns the keys that words has encoded.
 func keysOf(slot uint16, words [][]byte) (keys []engine.Key, ok bool) {
 	for _, w := range words {
-		if len(w) == 0 || w[0] >= engine.Spaces {
+		if len(w) == 0 || w[0] >= engine.SpaceCount {
 			return nil, false
 		}
 		keys = append(keys, engine.Key{Slot: slot, Space: w[0], Hash: engine.Hash(w[1:]), Name: w[1:]})

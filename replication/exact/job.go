@@ -25,13 +25,24 @@ var (
 	ErrInDoubt = &Error{"NOQUORUM the nodes that own the key did not confirm the write; it may still take effect, but only once"}
 	// ErrTooLarge says that the changes exceed MaxWrite.
 	ErrTooLarge = &Error{"ERR the value is too large for a cluster; nothing was applied"}
+	// ErrSpread is the reply for replica.ErrSpread.
+	ErrSpread = &Error{"TRYAGAIN the database has just been spread over all slots; nothing was applied"}
+	// ErrSpans ends a job that another node has sent, and that needs keys of other slots. That node gives it to the sequencer.
+	// Errors cross nodes as their texts. This one is Redis's, because version 0.2.0 would pass it on to its client.
+	ErrSpans = &Error{"ERR Script attempted to access a non local key in a cluster node"}
 	// ErrElsewhere ends a job that another node has sent, and that it must send to a third one, or run itself.
 	ErrElsewhere = errors.New("exact: this node does not lead the slot")
 
 	errLate        = &Error{"CLUSTERDOWN no node that owns the key could take the lead in time; nothing was applied"}
+	errSlots       = &Error{"CROSSSLOT Keys in request don't hash to the same slot"}
 	errBusy        = &Error{"TRYAGAIN too many commands are under way; nothing was applied"}
 	errMoveFailed  = &Error{"TRYAGAIN the keys could not be moved to the log of their slot; nothing was applied"}
 	errUnconfirmed = &Error{"TRYAGAIN the command has read a write that was not confirmed; nothing was applied"}
+
+	errChanges      = &Error{"ERR a command on several slots can change 16 MB, and this one is too large; nothing was applied"}
+	errFetched      = &Error{"ERR a command on several slots can read 512 MB; nothing was applied"}
+	errNotCommitted = &Error{"TRYAGAIN the slots of the keys could not be locked together in time; nothing was applied"}
+	errGroupEnded   = &Error{"TRYAGAIN the group has lost its lock; nothing was applied"}
 
 	errRetry   = errors.New("exact: try again in a moment")
 	errDeposed = errors.New("exact: this node does not lead the slot any more")
@@ -60,13 +71,15 @@ type Listener interface {
 
 // Job is a transaction for the log of a slot. It must not change from Start until its end.
 type Job struct {
-	Txn     *replica.Txn // on the replicated store, with keys of one slot
+	Txn     *replica.Txn // on the replicated store
 	Step    replica.Step // it may have to decide more than once; its Done is not called
 	Command Command
 	Batch   *Batch // in which another node has sent the job, or nil
 	End     Ender
 	// Separate says that the step stands for commands of one key each, so that its write may be tentative.
 	Separate bool
+	// AnySlots says that the transaction may have keys in several slots.
+	AnySlots bool
 
 	// The results.
 	Here   bool // the transaction has run on this node, and has its results
@@ -79,6 +92,7 @@ type Job struct {
 	number uint64         // their result
 	values []record.Value // the result of opLook
 	after  func()         // is called after each run of the transaction; may be nil
+	part   *part          // nil unless the op is one of a group
 
 	s       *slot
 	next    *Job // in its queue
@@ -89,6 +103,8 @@ type Job struct {
 	since   int64 // the tick at which it began to wait
 	moves   int   // how often keys were moved for it
 	damaged bool  // a run has met a damaged entry
+	alone   bool  // it needs a group of its own
+	patient bool  // its group waits for a busy slot
 
 	// Set when it has run.
 	seq     uint64
@@ -109,15 +125,32 @@ const (
 	opRemove     // remove other entries that are due; the result is 1 if there were any
 	opCatchUp    // bring the followers up to date, after a new election if arg is 1; the result is their number
 	opOutcome    // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
+	opLock       // lock the slot for a group, and fetch entries: see hold.go
+	opFetch      // fetch further entries
+	opPrepare    // check the lock, and store the changes in the body as the intent
+	opFinish     // end the hold of a group; arg is the slotlog.Verdict
+	opCommit     // store the slotlog.Commit in the body
+	opVerdict    // the result is the slotlog.Verdict on a group
 	ops
 	opWait = ops // wait until a write is committed. Only the leader's own tasks use it
 )
 
 // Do starts a job. It does not wait.
 func (l *Log) Do(j *Job) {
-	s := l.slot(j.Txn.KeyAt(0).Slot)
+	var s *slot
+	switch {
+	case j.Batch != nil && j.Batch.Sequenced:
+		s = &l.spanning
+	case j.Txn.InOneSlot():
+		s = l.slot(j.Txn.KeyAt(0).Slot)
+	case j.AnySlots && j.Batch == nil:
+		s = &l.spanning
+	default:
+		j.End.Ended(errSlots)
+		return
+	}
 	j.take(s)
-	l.start(s.n, j)
+	s.start(j)
 }
 
 // take assigns a command's job to a slot.
@@ -130,10 +163,12 @@ func (j *Job) take(s *slot) {
 }
 
 // start queues a job.
-func (l *Log) start(n uint16, j *Job) {
-	s := l.slot(n)
-	j.s, j.since = s, l.ticks.Load()
-	full := s.opened() > maxOpen && j.op != opOutcome
+func (l *Log) start(n uint16, j *Job) { l.slot(n).start(j) }
+
+func (s *slot) start(j *Job) {
+	j.s, j.since = s, s.l.ticks.Load()
+	s.report(j, Arrived, nil)
+	full := s.opened() > maxOpen && j.op < opOutcome // open jobs may wait for the later ops
 	s.mu.Lock()
 	s.writing.add(j, 1)
 	if full {
@@ -148,6 +183,11 @@ func (l *Log) start(n uint16, j *Job) {
 // end ends a job. It may be in use again afterwards.
 func (j *Job) end(err error) {
 	l := j.s.l
+	if err == ErrSpans && j.Batch == nil && !j.s.spans() {
+		j.widen()
+		return
+	}
+	j.s.report(j, Ended, err)
 	j.Here = j.Here && err == nil
 	if !j.Here && j.Txn != nil {
 		l.logged.Unbind(j.Txn, j.binding)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/ring"
@@ -44,6 +45,8 @@ type leadership struct {
 	bytes       int
 
 	window window
+	hold   hold
+	used   record.HLC // no command has run in the slot at a later time
 }
 
 // follower is another owner, as the leader sees it.
@@ -129,10 +132,10 @@ func (x *jobStep) begin() {
 	j, logged := (*Job)(x), x.s.l.logged
 	j.openJournal()
 	switch {
+	case j.part != nil:
+		x.beginPart()
 	case j.Txn != nil:
-		j.s.l.now() // the job may have waited, and runs by the time that Bind finds
-		logged.Bind(j.Txn, j.binding, &j.journal)
-		logged.Run(j.Txn, x)
+		x.runTxn()
 	case j.op == opRemove:
 		logged.Remove(j.keys, &j.journal, func(pos engine.Position, err error) {
 			j.number = 0
@@ -146,6 +149,14 @@ func (x *jobStep) begin() {
 	}
 }
 
+// runTxn runs the job's transaction.
+func (x *jobStep) runTxn() {
+	l := x.s.l
+	l.now() // the job may have waited, and runs by the time that Bind finds
+	l.logged.Bind(x.Txn, x.binding, &x.journal)
+	l.logged.Run(x.Txn, x)
+}
+
 // openJournal prepares the journal for a run. The job must have acquired the slot.
 func (j *Job) openJournal() {
 	j.journal = j.s.lead.journal(MaxWrite)
@@ -156,6 +167,7 @@ func (j *Job) openJournal() {
 		j.journal.Largest = max(len(j.s.lead.owners.First), 2) * MaxWrite
 	}
 	j.journal.Tentative, j.journal.Undoable = j.s.tentative && j.Separate && j.moves == 0, j.s.undoable
+	j.journal.Brief = j.s.n == slotlog.SequencerSlot && j.s.l.advanced.Load() && j.s.l.o.Spans() // commits and verdicts must not wait
 	j.journal.Patient = j.moves >= patientMoves || j.op == opDelete
 }
 
@@ -184,6 +196,10 @@ func (j *Job) ran(pos engine.Position, err error) {
 		s.state.Incomplete, l.ended = true, true
 		s.queueOf(j).prepend(j)
 		s.mu.Unlock()
+	case err == replica.ErrSpread:
+		j.end(ErrSpread)
+	case err == replica.ErrSpans:
+		j.end(ErrSpans)
 	case err != nil:
 		j.end(err)
 	case j.journal.TooLarge:
@@ -201,6 +217,12 @@ func (j *Job) ran(pos engine.Position, err error) {
 		x := s.move(l, j, j.journal.Unlogged)
 		s.mu.Unlock()
 		x.begin()
+	case j.op == opLock, j.op == opFetch:
+		j.granted()
+	case j.part != nil && j.hasty():
+		l.publish(nil, &j.journal)
+		j.end(nil)
+		return
 	case j.journal.Tidies():
 		j.journal.Tidy(func() { l.publish(j, &j.journal) })
 		return
@@ -294,6 +316,9 @@ func (l *leadership) storedByAll(n uint64) uint64 {
 // job in place of the quorum.
 func (l *leadership) wait(j *Job, r *slotlog.Request) {
 	j.seq, j.since, j.size = l.seq, l.s.l.ticks.Load(), len(r.Body)
+	if j.op != opWait {
+		l.used = r.Time
+	}
 	j.Here, j.Wrote, j.version = true, r.Kind == slotlog.Append, r.Version
 	l.pending.push(j)
 	l.count(j, 1)

@@ -55,6 +55,10 @@ type Options struct {
 	// batch. done copies the command's result. It takes the position that must be durable before, and the error with
 	// which Start has ended it, if that is ErrElsewhere.
 	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
+	// Changed is called with the keys that a group has changed in a slot which this node leads. It must not wait.
+	Changed func([]engine.Key)
+	// Spans reports whether commands may use several slots. The cluster then advances without waiting for the first one.
+	Spans func() bool
 	// Progress is called when this node has all logs that a change of the ring gives it. It must not wait.
 	Progress func()
 	// SetAside saves the logged keys outside the store, which drops them if that succeeds. They are from a former cluster,
@@ -88,8 +92,12 @@ type Faults struct {
 	TrustTentative bool // a leader takes the tentative writes of earlier ones as they are
 	NoSecondLook   bool // a deposed leader takes its tentative writes as confirmed if they are in the log
 
+	Group GroupFault
+
 	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in pieces
 	ParksAll   bool // no fault: moves treat short values as they treat long ones
+
+	Observer *Observer // no fault; may be nil. It is a pointer, so that Faults stays comparable
 }
 
 // View says who owns what by one decision on the ring. Neither it nor what its functions return may change.
@@ -143,6 +151,9 @@ type Log struct {
 	counts        counts
 	outboxes      sync.Map // ring.ID to *outbox
 
+	spanning  slot // the jobs on several slots: see sequencer.go
+	sequencer sequencer
+
 	ctx                context.Context // ends with Close
 	cancel             context.CancelFunc
 	loops              task.Group
@@ -172,6 +183,14 @@ func New(o Options) *Log {
 		o: o, logged: o.Store.OpenLogged(o.ClaimLife),
 		stages: map[ring.ID]stage{}, lives: map[ring.ID]uint64{}, batches: map[batchID]*Batch{},
 		breaks: map[ring.ID]uint64{}, older: map[ring.ID]bool{}, tickNow: o.Tasks.NewSignal(), surveyNow: o.Tasks.NewSignal(),
+	}
+	l.spanning.l, l.spanning.n = l, slotlog.SequencerSlot
+	l.sequencer.hot = replica.HotPages{}
+	if o.Changed == nil {
+		l.o.Changed = func([]engine.Key) {}
+	}
+	if o.Spans == nil {
+		l.o.Spans = func() bool { return false }
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.batchID.Store(o.Random() >> 8)
@@ -415,6 +434,9 @@ func (l *Log) tickLoop() {
 // watch ends the jobs that have waited for too long, and lets the others try again.
 func (l *Log) watch() {
 	l.watchBatches()
+	if l.spanning.open.Load() > 0 {
+		l.spanning.watch()
+	}
 	l.watched.Take(func(n uint16) {
 		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() || s.notices.Load() {
 			s.watchNextTick()
@@ -431,37 +453,4 @@ func (s *slot) opened() int64 {
 	s.open.Add(1)
 	s.watchNextTick()
 	return s.l.open.Add(1)
-}
-
-// counts are the totals of Counters.
-type counts struct {
-	commands, forwarded, elections, moved, reruns, inDoubt, noMajority, copies, copiedBytes atomic.Int64
-}
-
-// Counters are totals since the start, and current values.
-type Counters struct {
-	On          bool  // the logs are in use
-	Advanced    bool  // so are the formats that version 0.2.0 does not know
-	Commands    int64 // that this node has run as a leader
-	Forwarded   int64 // commands that it has sent to a leader
-	Elections   int64 // terms that it has won
-	Moved       int64 // keys that it has moved to a log
-	Reruns      int64 // commands that ran again, because their write was not in the next leader's log
-	InDoubt     int64 // commands that ended with ErrInDoubt
-	NoMajority  int64 // and with ErrNoMajority
-	Copies      int64 // times that it has compared a follower's entries with its own
-	CopiedBytes int64 // of the messages for that, in both directions
-	Claims      int64 // current number of keys that stay logged for a while
-	Open        int64 // jobs under way
-}
-
-// Counters returns the counters.
-func (l *Log) Counters() Counters {
-	c := &l.counts
-	return Counters{
-		On: l.On(), Commands: c.commands.Load(), Forwarded: c.forwarded.Load(), Elections: c.elections.Load(),
-		Moved: c.moved.Load(), Reruns: c.reruns.Load(), InDoubt: c.inDoubt.Load(), NoMajority: c.noMajority.Load(),
-		Copies: c.copies.Load(), CopiedBytes: c.copiedBytes.Load(), Claims: l.logged.Claims(), Open: l.open.Load(),
-		Advanced: l.advanced.Load(),
-	}
 }

@@ -180,6 +180,9 @@ func FuzzHandle(f *testing.F) {
 	}
 	for o := range ops {
 		f.Add(slotlog.AppendWords([]byte{kindRun, version, 1, 3, byte(o), 0}, [][]byte{[]byte("\x00key")}))
+		ofGroup := (&slotlog.GroupMessage{Group: slotlog.Group{Term: term, N: 1}}).Append(nil)
+		f.Add(slotlog.AppendWords([]byte{kindRun, version, 1, 0, byte(o), 0}, [][]byte{ofGroup}))
+		f.Add(slotlog.AppendWords([]byte{kindRun, version, 1, 0, byte(o), 0}, [][]byte{ofGroup, []byte("\x22key")}))
 	}
 	f.Add(binary.AppendUvarint([]byte{kindAwait, version}, 1))
 	f.Add(appendFixed([]byte{kindSurvey, version, byte(on), 1}, 0, 0))
@@ -189,6 +192,7 @@ func FuzzHandle(f *testing.F) {
 			if err := catchUpSlot0(l); err != nil {
 				t.Fatal(err)
 			}
+			l.advanced.Store(true)
 			l.Handle(ring.ID{2}, message, func([]byte, error) { close(answered) })
 			select {
 			case <-answered:

@@ -88,7 +88,7 @@ func (l *leadership) moved(j *Job, err error) {
 	var failed queue
 	s := l.s
 	s.mu.Lock()
-	for _, q := range []*queue{&s.own, &s.sent} {
+	for _, q := range []*queue{&s.own, &s.sent, &s.urgent} {
 		switch {
 		case q.head != j || err == nil:
 		case err == errDeposed:

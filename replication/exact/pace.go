@@ -38,7 +38,7 @@ func (c *copying) urgent() bool {
 	case !c.f.gains():
 		return true
 	}
-	return hasCommand(&s.own) || hasCommand(&s.sent) || hasCommand(&l.pending)
+	return hasCommand(&s.own) || hasCommand(&s.sent) || hasCommand(&s.urgent) || hasCommand(&l.pending)
 }
 
 // hasCommand reports whether a queue has a job that does more than wait for the followers.

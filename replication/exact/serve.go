@@ -15,7 +15,8 @@ import (
 
 // Batch is the jobs of one slot that another node has sent in one message.
 type Batch struct {
-	From ring.ID
+	From      ring.ID
+	Sequenced bool // its commands are for the sequencer, whatever their slots are
 
 	l       *Log
 	id      batchID
@@ -97,7 +98,8 @@ func (m *sentJobs) release() {
 func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
 	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
 	b.inOrder = l.On()
-	slot := uint16(r.Below(engine.Slots))
+	slot := uint16(r.Below(spanningSlot + 1))
+	b.Sequenced = slot == spanningSlot
 	m := spareJobs.Get().(*sentJobs)
 	defer m.release()
 	jobs := m.read(r)
@@ -132,8 +134,12 @@ func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 		})
 		return
 	}
+	if o.ofGroup() && !b.Sequenced {
+		b.startPart(i, slot, o, arg, words)
+		return
+	}
 	keys, ok := keysOf(slot, words)
-	if !ok || (len(keys) == 0) != (o == opCatchUp || o == opOutcome) {
+	if !ok || b.Sequenced || (len(keys) == 0) != (o == opCatchUp || o == opOutcome) {
 		b.ended(i, result{}, slotlog.ErrFormat)
 		return
 	}

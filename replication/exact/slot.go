@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/replication/slotlog"
@@ -45,7 +44,9 @@ type slot struct {
 
 	// Jobs that other nodes have sent never wait for this node's own, because those may be waiting at these nodes.
 	own, sent  queue
-	ownFirst   bool // the two queues alternate
+	ownFirst   bool  // the two queues alternate
+	urgent     queue // sent jobs that go before both: see op.urgent
+	floor      floor
 	lead       *leadership
 	preparing  bool         // a task elects or moves keys, or the slot pauses, so no job runs here
 	forwarding bool         // own jobs are at another node, or wait to be sent again
@@ -85,10 +86,13 @@ func (s *slot) stateNow() slotlog.State {
 }
 
 func (s *slot) queueOf(j *Job) *queue {
-	if j.Batch != nil {
-		return &s.sent
+	switch {
+	case j.Batch == nil:
+		return &s.own
+	case j.op.urgent() && !(j.op == opCommit && s.l.planted(CommitWaits)):
+		return &s.urgent
 	}
-	return &s.own
+	return &s.sent
 }
 
 // free reports whether the slot can be acquired at once. The caller must hold mu.
@@ -183,12 +187,15 @@ func (s *slot) next() action {
 		return x
 	case s.lead != nil && s.lead.window.needsTending():
 		return s.lead.tend()
-	case s.own.head == nil && s.sent.head == nil:
+	case s.own.head == nil && s.sent.head == nil && s.urgent.head == nil:
 		return nil
 	}
 	epoch, v := s.l.epoch.Load(), s.l.view.Load()
 	if v == nil || s.l.closed() {
 		return s.failAll(ErrNoMajority)
+	}
+	if s.urgent.head != nil {
+		return s.nextSent(v, &s.urgent)
 	}
 	if s.own.head != nil && s.own.head.op == opCommand && s.usual(v, epoch) {
 		return s.runFirst(&s.own)
@@ -198,9 +205,9 @@ func (s *slot) next() action {
 		if x := s.nextOwn(v); x != nil {
 			return x
 		}
-		return s.nextSent(v)
+		return s.nextSent(v, &s.sent)
 	}
-	if x := s.nextSent(v); x != nil {
+	if x := s.nextSent(v, &s.sent); x != nil {
 		return x
 	}
 	return s.nextOwn(v)
@@ -210,7 +217,7 @@ func (s *slot) next() action {
 // in each epoch.
 func (s *slot) usual(v *View, epoch uint64) bool {
 	l := s.lead
-	if l == nil || l.ended || s.sent.head != nil || l.full() || !s.via.IsZero() ||
+	if l == nil || l.ended || s.sent.head != nil || l.full() || l.hold.held() || !s.via.IsZero() ||
 		s.forwarding || s.preparing || s.needsAll || s.doubts > 0 || s.avoided != nil {
 		return false
 	}
@@ -237,7 +244,11 @@ func (s *slot) nextOwn(v *View) action {
 	case s.preparing || s.lead != nil && s.lead.own > 0: // the earlier ones must end first
 		return nil
 	}
-	switch err := s.l.maySwitchOn(v); err { // 0.1.0 would not say that it has done nothing
+	may := s.l.maySwitchOn
+	if s.spans() {
+		may = s.l.maySpan
+	}
+	switch err := may(v); err { // 0.1.0 would not say that it has done nothing
 	case nil:
 		return s.forward(to)
 	case errRetry:
@@ -247,9 +258,9 @@ func (s *slot) nextOwn(v *View) action {
 	}
 }
 
-// nextSent decides on the first job that another node has sent. It runs here, or not at all.
-func (s *slot) nextSent(v *View) action {
-	j := s.sent.head
+// nextSent decides on the first job of a queue that other nodes have sent. It runs here, or not at all.
+func (s *slot) nextSent(v *View, q *queue) action {
+	j := q.head
 	if j == nil {
 		return nil
 	}
@@ -257,9 +268,12 @@ func (s *slot) nextSent(v *View) action {
 		j.Batch.refuse(via)
 	}
 	if j.Batch.refused.Load() {
-		return ending(s.sent.take(func(x *Job) bool { return x.Batch == j.Batch }), ErrElsewhere)
+		return ending(q.take(func(x *Job) bool { return x.Batch == j.Batch }), ErrElsewhere)
 	}
-	return s.runHere(v, &s.sent)
+	if x := s.yields(v, j); x != nil {
+		return x
+	}
+	return s.runHere(v, q)
 }
 
 // leadsInstead returns the owner that leads in place of the primary, or zero.
@@ -292,6 +306,9 @@ func (s *slot) runHere(v *View, q *queue) action {
 	if s.preparing {
 		return nil
 	}
+	if s.spans() {
+		return s.sequence(v)
+	}
 	if j.op == opCatchUp && j.arg == 1 {
 		j.arg, s.needsAll = 0, true
 	}
@@ -310,7 +327,7 @@ func (s *slot) runHere(v *View, q *queue) action {
 		return ending(q.take(anyJob), ErrNoMajority)
 	case !l.streams():
 		return l.catchUp(true)
-	case l.full():
+	case l.full(), l.hold.held() && q != &s.urgent && !l.passesByFault(j):
 		return nil
 	case j.op == opSync && j.moves == 0 && !l.window.open():
 		return s.move(l, j, j.keys)
@@ -362,55 +379,60 @@ func (s *slot) pause(flag *bool) action {
 // later counts a failure, and returns the action that makes a change after a pause.
 func (s *slot) later(change func()) action {
 	s.failures++
-	most := min(time.Duration(s.failures)*time.Millisecond, s.l.tick()/2)
-	return actionFunc(func() {
-		d := most/4 + time.Duration(s.l.o.Random()%uint64(most))
-		s.l.o.Tasks.After(d, func() { s.change(change) })
-	})
+	failures := s.failures
+	return actionFunc(func() { s.l.o.Tasks.After(s.l.backOff(failures), func() { s.change(change) }) })
 }
 
 // failAll ends all waiting jobs.
 func (s *slot) failAll(err error) action {
-	own, sent := s.own.take(anyJob), s.sent.take(anyJob)
-	return actionFunc(func() {
-		own.end(err)
-		sent.end(err)
-	})
+	return ending(s.takeWaiting(anyJob), err)
+}
+
+// takeWaiting removes the first jobs of each queue that meet a condition, and returns them.
+func (s *slot) takeWaiting(while func(*Job) bool) (taken queue) {
+	for _, q := range [...]*queue{&s.own, &s.sent, &s.urgent} {
+		for q.head != nil && while(q.head) {
+			taken.push(q.pop())
+		}
+	}
+	return taken
 }
 
 func ending(jobs queue, err error) action { return actionFunc(func() { jobs.end(err) }) }
 
-// watch ends the jobs that have waited for too long. Those behind a long script may wait as long as it takes.
+// watch ends the jobs that have waited for too long. Those behind a long script or group may wait as long as it takes.
 func (s *slot) watch() {
 	now, closed := s.l.ticks.Load(), s.l.closed()
 	late := func(j *Job) bool { return closed || now-j.since > patience }
-	var own, sent, pending queue
-	var then action
+	var pending queue
+	var then, ask action
 	s.mu.Lock()
 	s.forget(now)
-	if s.acquired || s.forwarding && s.failures == 0 {
-		for _, q := range []queue{s.own, s.sent} {
+	if s.acquired || s.forwarding && s.failures == 0 || s.lead != nil && s.lead.hold.vouched(now) {
+		for _, q := range []queue{s.own, s.sent, s.urgent} {
 			for j := q.head; j != nil; j = j.next {
 				j.since++
 			}
 		}
 	}
-	own, sent = s.own.take(late), s.sent.take(late)
+	waiting := s.takeWaiting(late)
 	if l := s.lead; l != nil {
 		pending, l.window.due = l.giveUp(late), len(l.window.confirmed) > 0
 		l.ended = l.ended || closed || l.pending.head != nil && !l.reaches()
 		if !l.ended {
-			then = l.catchUp(!l.streams())
+			then, ask = l.catchUp(!l.streams()), l.inquire(now)
 		}
 	}
 	s.drive()
-	own.end(errLate)
-	sent.end(errLate)
+	waiting.end(errLate)
 	for pending.head != nil {
 		pending.pop().endInDoubt(ErrNoMajority)
 	}
 	if then != nil {
 		then.begin()
+	}
+	if ask != nil {
+		ask.begin()
 	}
 }
 

@@ -256,7 +256,8 @@ func (x *surveyor) survey(v *View) (well bool) {
 	if now := l.current(); now == nil || now.Decision != v.Decision || now.Cluster != v.Cluster {
 		return false
 	}
-	if l.On() && allUpgraded(v, reports) {
+	spans := l.o.Spans() && len(v.Members) > 1 || l.spanning.open.Load() > 0
+	if (l.On() || spans) && allUpgraded(v, reports) {
 		l.wantAdvance()
 	}
 	todo := x.judge(v, append([]*report{{id: v.Self, states: own}}, reports...), found)

@@ -111,6 +111,9 @@ func (s *slot) sweep(t task.Tasks, spaces []uint8) error {
 }
 
 func (s *slot) sweepPage(t task.Tasks, items []replica.Item) error {
+	if space := items[0].Key.Space; space == replica.IntentSpace || space == replica.CommitSpace {
+		return s.sweepGroups(t, items)
+	}
 	var keys [ops][]engine.Key
 	logged, now := s.l.logged, s.l.now()
 	for i := range items {

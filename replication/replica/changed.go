@@ -6,6 +6,7 @@ import "github.com/rldb/rldb/engine"
 type Change struct {
 	Name   []byte
 	Origin int64 // of the transaction; 0 if the key has only expired
+	Slot   uint16
 }
 
 // Changes is called after a transaction has changed keys, when all readers see that. Nothing is locked, but it
@@ -35,7 +36,7 @@ func (t *Txn) reportChanges() {
 		if t.eng.New[i].Action == engine.Keep {
 			continue
 		}
-		c := Change{Name: t.eng.Keys[i].Name}
+		c := Change{Name: t.eng.Keys[i].Name, Slot: t.eng.Keys[i].Slot}
 		if t.vals[i].changed {
 			c.Origin = t.Origin
 		}
@@ -56,7 +57,7 @@ func (r *Records) reportChanges() {
 	var changes []Change
 	for i := range min(len(r.recs), len(r.eng.Keys)) {
 		if r.recs[i].differs {
-			changes = append(changes, Change{r.eng.Keys[i].Name, r.Origin})
+			changes = append(changes, Change{r.eng.Keys[i].Name, r.Origin, r.eng.Keys[i].Slot})
 		}
 	}
 	if len(changes) > 0 {

@@ -24,10 +24,14 @@ func Check(r engine.Reader, report func(fault string)) error {
 			c.order = inOrder
 		}
 	}))
-	for at := range region(regions) {
-		errs = append(errs, c.region(at.slot(), at.space()))
+	var damaged damagedSlots
+	for at := range everyRegion {
+		err := c.region(at.slot(), at.space())
 		if at.space() == 0 {
-			errs = append(errs, c.region(at.slot(), loggedSpace))
+			err = errors.Join(err, c.region(at.slot(), loggedSpace))
+		}
+		if err != nil && damaged.add(at) {
+			errs = append(errs, err)
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -75,7 +79,7 @@ func (s numbers) count() (n int) {
 // nameOf returns what faults call a key.
 func (c *checker) nameOf(k *engine.Key) string {
 	if d := c.order.database(k.Space); d != 0 {
-		return fmt.Sprintf("key %.80q of database %d", k.Name, d)
+		return fmt.Sprintf("key %.80q of database %d", k.Name, Unspread(d))
 	}
 	return fmt.Sprintf("key %.80q", k.Name)
 }

@@ -77,10 +77,14 @@ func (s *Store) countsIn(set *SlotSet) (c counts) {
 func (s *Store) ownCounts(set *SlotSet) counts {
 	if set == All {
 		c := s.countsOfSlots(nil)
+		c.add(s.allSpreadCounts())
 		for space := uint8(1); space < Databases; space++ {
 			c.add(s.countsOf(regionOfSpace(space)))
 		}
 		return c
+	}
+	if IsSpread(set.databaseOf()) {
+		return s.spreadCounts(set)
 	}
 	if set != nil && set.database == 0 {
 		return s.countsOfSlots(set)

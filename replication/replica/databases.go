@@ -16,6 +16,17 @@ const Databases = 16
 // of the memory engine.
 const slotFactor = 1049
 
+// Exchange returns the number of a database after 0 and another number were exchanged.
+func Exchange(database, other uint8) uint8 {
+	switch database {
+	case 0:
+		return other
+	case other:
+		return 0
+	}
+	return database
+}
+
 // KeyIn returns the key with a name in a database. It refers to name.
 func KeyIn(database uint8, name []byte) (k engine.Key) {
 	SetKey(&k, database, name)
@@ -25,21 +36,44 @@ func KeyIn(database uint8, name []byte) (k engine.Key) {
 // SetKey sets k to the result of KeyIn. It is faster than copying that.
 func SetKey(k *engine.Key, database uint8, name []byte) {
 	k.Space, k.Hash, k.Name = database, engine.Hash(name), name
-	if database == 0 {
+	if ByName(database) {
 		k.Slot = ring.Slot(name)
 	} else {
 		k.Slot = slotFactor * uint16(database)
 	}
 }
 
+// SlotsOf returns the first slot that may have keys of a database, and the one after the last.
+func SlotsOf(database uint8) (from, end int) {
+	if ByName(database) {
+		return 0, engine.Slots
+	}
+	return slotFactor * int(database), slotFactor*int(database) + 1
+}
+
+// KeysAt returns the number of keys that a database has in a slot of a replicated store. It reads no key.
+func (s *Store) KeysAt(database uint8, slot uint16) int64 {
+	switch from, _ := SlotsOf(database); {
+	case database == 0:
+		return s.SlotKeys(slot)
+	case IsSpread(database):
+		return s.shownIn(spreadRegion(database, slot))
+	case int(slot) == from:
+		return s.KeysIn(Database(database))
+	}
+	return 0
+}
+
 // region is a part of the keys that is counted separately: a slot of space 0, or another space. Regions
-// up to 16383 are the slots, and region 16383+n is space n.
-type region uint16
+// up to 16383 are the slots, and region 16383+n is space n. See also spreadRegion.
+type region uint32
 
 const regions = engine.Slots - 1 + Databases
 
+// regionOf returns the region whose counters in Store.slots belong to a key. Spread keys share those of database 0, but
+// are counted elsewhere.
 func regionOf(k *engine.Key) region {
-	if k.Space == 0 || k.Space == loggedSpace {
+	if k.Space == 0 || k.Space == loggedSpace || IsSpreadSpace(k.Space) {
 		return region(k.Slot)
 	}
 	return regionOfSpace(k.Space)
@@ -48,11 +82,16 @@ func regionOf(k *engine.Key) region {
 func regionOfSpace(n uint8) region { return engine.Slots - 1 + region(n) }
 
 // space returns the space that contains the region.
-func (r region) space() uint8 { return uint8(max(r, engine.Slots-1) - (engine.Slots - 1)) }
+func (r region) space() uint8 {
+	if r.isSpread() {
+		return uint8(r >> spreadShift)
+	}
+	return uint8(max(r, engine.Slots-1) - (engine.Slots - 1))
+}
 
 // slot returns the slot of the region's keys.
 func (r region) slot() uint16 {
-	if n := r.space(); n > 0 {
+	if n := r.space(); !ByName(n) {
 		return slotFactor * uint16(n)
 	}
 	return uint16(r)
@@ -89,7 +128,12 @@ func (s *Store) shownIn(r region) int64 {
 
 // keysIn returns the number of keys in a region. It combines two counters that are read one after
 // the other.
-func (s *Store) keysIn(r region) int64 { return max(s.entries(r)-s.slots[r].dead.Load(), 0) }
+func (s *Store) keysIn(r region) int64 {
+	if r.isSpread() { // a log has no dead entries
+		return s.entries(r)
+	}
+	return max(s.entries(r)-s.slots[r].dead.Load(), 0)
+}
 
 // versionOfMissing returns the count of changes that serves as the version of a missing key. The keys of
 // all databases share the counters of the slots, so that few changes of other keys count. The counter
@@ -100,6 +144,16 @@ func (s *Store) versionOfMissing(k *engine.Key) *atomic.Uint64 {
 		slot = uint16((k.Hash + uint64(s.ordered().database(k.Space))) % engine.Slots)
 	}
 	return &s.slots[slot].changed
+}
+
+// missingVersion returns the version of a missing key. It changes with each term that this node leads, because a copy does
+// not show the keys that have come and gone under other leaders.
+func (s *Store) missingVersion(k *engine.Key) uint64 {
+	version := s.versionOfMissing(k).Load()
+	if s.terms != nil {
+		version += uint64(s.terms[k.Slot].Load())
+	}
+	return version
 }
 
 // countersOf returns the counters that include a key.

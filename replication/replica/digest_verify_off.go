@@ -1,4 +1,4 @@
-//go:build !rldbverify
+//go:build !race
 
 package replica
 

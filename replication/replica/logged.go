@@ -60,6 +60,7 @@ type Logged struct {
 func (s *Store) OpenLogged(life time.Duration) *Logged {
 	x := &Store{eng: s.eng, cache: s.cache, clock: s.clock, time: s.time, log: s.log, random: s.random, opened: s.opened}
 	l := &Logged{plain: s, store: x, life: life.Milliseconds()}
+	x.terms = new([engine.Slots]atomic.Uint32)
 	x.order.Store(uint64(inLog))
 	x.actor.Store(slotlog.Shown)
 	x.policy.Store(s.policy.Load())
@@ -79,6 +80,7 @@ func (s *Store) OpenLogged(life time.Duration) *Logged {
 		}
 	}
 	x.loadAll()
+	l.loadSpread()
 	s.logged.Store(l)
 	return l
 }
@@ -165,6 +167,9 @@ func (l *Logged) Size(slot uint16) int64 {
 	if slot > 0 && slot%slotFactor == 0 {
 		n += l.store.eng.Len(slot, uint8(slot/slotFactor))
 	}
+	for d := uint8(1); d < Databases; d++ {
+		n += l.store.eng.Len(slot, Spread(d))
+	}
 	return n
 }
 
@@ -178,13 +183,13 @@ func (l *Logged) TakeDue(now int64, f func(slot uint16, spaces []uint8)) {
 		var spaces []uint8
 		keys, others := &l.due[slot][0], &l.due[slot][1]
 		if keys.take(now) {
-			spaces = slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return !isKeys(s) })
+			spaces = slices.DeleteFunc(Spaces(slot), func(s uint8) bool { return !isKeys(s) || l.store.eng.Len(slot, s) == 0 })
 		}
 		if others.take(now) {
-			spaces = append(spaces, claimSpace, garbageSpace)
+			spaces = append(spaces, CommitSpace, IntentSpace, claimSpace, garbageSpace)
 		}
 		l.anyDue.lower(min(keys.Load(), others.Load()))
-		if spaces != nil {
+		if len(spaces) > 0 {
 			f(slot, spaces)
 		}
 	}
@@ -213,7 +218,9 @@ func (l *Logged) dueOf(space uint8, m engine.Meta) int64 {
 		return 0
 	case space == claimSpace:
 		return l.claimDue(m)
-	case space == loggedSpace || space < Databases:
+	case space == IntentSpace, space == CommitSpace:
+		return groupDue(m)
+	case isKeys(space):
 		return l.store.dueAt(shownOf(&m))
 	}
 	return never

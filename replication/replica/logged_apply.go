@@ -220,10 +220,15 @@ func (a *applier) addState(w *Sent) {
 // inLogOf reports whether a space is one of Spaces(slot).
 func inLogOf(slot uint16, space uint8) bool {
 	switch space {
-	case loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace:
+	case loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace, IntentSpace:
 		return true
+	case CommitSpace:
+		return slot == slotlog.SequencerSlot
 	}
-	return space > 0 && space < Databases && slot == slotFactor*uint16(space)
+	if space == markSpace {
+		return slot > 0 && slot%slotFactor == 0
+	}
+	return IsSpread(space) || space > 0 && space < Databases && slot == slotFactor*uint16(space)
 }
 
 // Decide implements engine.Step.
@@ -285,7 +290,7 @@ func (a *applier) change(e *engine.Txn, p *appliedWrite, c *keyedChange) (ok boo
 		old = to.Body
 	}
 	if c.Removes {
-		if again && isKeys(c.Space) { // count cannot see that the key has existed meanwhile
+		if (again || !e.Old[c.key].Found) && isKeys(c.Space) { // count cannot see that the key has existed meanwhile
 			a.l.store.versionOfMissing(k).Add(1)
 		}
 		*to = engine.Change{Action: engine.Delete}
@@ -431,7 +436,7 @@ func (a *applier) report() {
 	for p := range a.stored {
 		for _, k := range a.eng.Keys[p.key : p.key+p.entries] {
 			if isKeys(k.Space) {
-				changes = append(changes, Change{Name: k.Name})
+				changes = append(changes, Change{Name: k.Name, Slot: k.Slot})
 			}
 		}
 	}

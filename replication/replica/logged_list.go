@@ -23,8 +23,10 @@ type Item struct {
 // Shown returns the key as clients know it, and whether the entry is such a key.
 func (x *Item) Shown() (_ engine.Key, ok bool) { return inLog.shown(x.Key), isKeys(x.Key.Space) }
 
-// isKeys reports whether a space has the keys of a database.
-func isKeys(space uint8) bool { return space < Databases || space == loggedSpace }
+// isKeys reports whether a space has the keys of a database, or marks, which transactions use like keys.
+func isKeys(space uint8) bool {
+	return space < Databases || space == loggedSpace || IsSpreadSpace(space)
+}
 
 // SpaceOf returns the space in which the log has the keys of a database.
 func SpaceOf(database uint8) uint8 { return inLog.stored(engine.Key{Space: database}).Space }
@@ -171,4 +173,5 @@ func (l *Logged) recount() {
 	l.claims.Store(0)
 	l.garbage.Store(0)
 	x.loadAll()
+	l.loadSpread()
 }

@@ -15,6 +15,7 @@ type Journal struct {
 	Most    int             // bytes of Changes; 0: nobody needs them
 	Largest int             // bytes to which a value may grow; 0: any number
 	Patient bool            // plain values that have arrived for logged keys may wait
+	Brief   bool            // a step that would leave ends with ErrSpans instead
 	Stamp   Stamp           // moving claims with this stamp count as settled, and the write settles them
 
 	Tentative bool // the write may create keys without claims: see logged_tentative.go
@@ -153,7 +154,7 @@ func (j *Journal) begin(t *Txn) bool {
 func (j *Journal) admit(t *Txn, i int) (ok bool) {
 	k := t.eng.Keys[i]
 	if k.Space != loggedSpace {
-		return true
+		return !j.l.rejectsSpread(t, i)
 	}
 	claim, ok := j.l.peekMeta(&t.eng, k, claimSpace)
 	if !ok {
@@ -237,7 +238,13 @@ func (l *Logged) beside(e *engine.Txn, k engine.Key, now int64) (_ *record.Versi
 // end is called at the end of Decide. It adds the claims and the version. It returns false if the changes do not count.
 func (j *Journal) end(t *Txn) bool {
 	for i := range t.vals {
-		if t.eng.Keys[i].Space == loggedSpace && !j.claim(t, i) {
+		if t.eng.Keys[i].Space != loggedSpace {
+			continue
+		}
+		if j.settles != nil {
+			dropParked(t, i)
+		}
+		if !j.claim(&t.eng, i, t.now) {
 			return false
 		}
 	}
@@ -246,14 +253,13 @@ func (j *Journal) end(t *Txn) bool {
 
 // claim adds the change of key i's claim. A key that loses its value stays logged for a while: otherwise a plain write
 // could succeed before the deletion is certain.
-func (j *Journal) claim(t *Txn, i int) (ok bool) {
-	e, k, action := &t.eng, t.eng.Keys[i], t.eng.New[i].Action
+func (j *Journal) claim(e *engine.Txn, i int, now int64) (ok bool) {
+	k, action := e.Keys[i], e.New[i].Action
 	exists := action == engine.Put || action == engine.Keep && e.Old[i].Found && !isParked(&e.Old[i])
 	var c slotlog.Claim
 	switch {
 	case j.settles != nil:
 		c.Rest, c.Deleted = j.settles[i].Rest, j.settles[i].Deleted
-		dropParked(t, i)
 	case action == engine.Keep, exists && e.Old[i].Found && !j.blind:
 		if !j.stamped {
 			return true
@@ -264,16 +270,16 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	default:
 		old, ok := j.l.peek(e, k, claimSpace)
 		c = claimOf(&old)
-		if !ok || !j.dropSiblings(t, k, &c, exists) {
+		if !ok || !j.dropSiblings(e, k, &c, exists, now) {
 			return false
 		}
 		c.Moving = false
 		if !exists && e.Old[i].Found {
-			c.Deleted = max(c.Deleted, deletionTime(&e.Old[i], t.now))
+			c.Deleted = max(c.Deleted, deletionTime(&e.Old[i], now))
 		}
 		// The claim stays if it still says what is needed. Without a rest, it is needless beside a value.
 		if same := bytes.Equal(c.Append(nil), old.Value); exists && (!old.Found && c.Rest.IsZero() || same && !c.Rest.IsZero()) ||
-			!exists && same && c.Deleted == deletedAt(old.Meta) && j.l.trusts(old.Meta, t.now+j.l.life/3) {
+			!exists && same && c.Deleted == deletedAt(old.Meta) && j.l.trusts(old.Meta, now+j.l.life/3) {
 			return true
 		}
 	}
@@ -284,18 +290,18 @@ func (j *Journal) claim(t *Txn, i int) (ok bool) {
 	if !c.Rest.IsZero() {
 		j.rests = append(j.rests, restOf(k, c.Rest))
 	}
-	return also(e, k, claimChange(&c, t.now, 0))
+	return also(e, k, claimChange(&c, now, 0))
 }
 
 // dropSiblings makes a claim remove the plain values beside a key that is overwritten or deleted. A step that has read
 // the key must keep those that may belong to a SET under way, because that will take effect after it.
-func (j *Journal) dropSiblings(t *Txn, k engine.Key, c *slotlog.Claim, exists bool) (ok bool) {
-	w, ok := j.l.beside(&t.eng, k, t.now)
+func (j *Journal) dropSiblings(e *engine.Txn, k engine.Key, c *slotlog.Claim, exists bool, now int64) (ok bool) {
+	w, ok := j.l.beside(e, k, now)
 	if !ok || w == nil {
 		return ok
 	}
-	if d := w.Values[0].Dot; j.blind || !exists && (c.Rest.Vector.Has(d) || d.HLC.Milli() < t.now-j.l.life) {
-		j.l.dropValues(c, w, t.now)
+	if d := w.Values[0].Dot; j.blind || !exists && (c.Rest.Vector.Has(d) || d.HLC.Milli() < now-j.l.life) {
+		j.l.dropValues(c, w, now)
 	}
 	return true
 }
@@ -372,6 +378,7 @@ func (l *Logged) Lead(slot uint16, previous slotlog.Version, j *Journal, done fu
 	var history slotlog.History
 	j.l = l
 	l.used.Add(slot)
+	l.store.terms[slot].Add(1)
 	l.run(Write, []engine.Key{historyKey(slot), promiseKey(slot)}, func(e *engine.Txn) {
 		history, _ = slotlog.DecodeHistory(e.Old[0].Value)
 		history, j.Changes = history.Add(previous), j.Changes[:0]

@@ -219,7 +219,10 @@ func mix(x uint64) uint64 {
 // entryChanged updates the counters after a change of a key's entry. Entries of other spaces than
 // those of the databases do not count.
 func (s *Store) entryChanged(k *engine.Key, from, to entryState) {
-	if !isKeys(k.Space) {
+	if IsSpread(k.Space) {
+		s.spreadChanged(k, from, to)
+	}
+	if !isKeys(k.Space) || IsSpreadSpace(k.Space) {
 		return
 	}
 	if from.contribution != to.contribution {

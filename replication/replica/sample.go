@@ -16,9 +16,10 @@ type Sampler struct {
 
 	// ends[r] is the number of keys in the regions up to r. It is counted again when it may be outdated.
 	ends      []int64
-	volatile  bool  // only keys with an expiry count
-	countedAt int64 // Unix ms
-	draws     int64 // left until it is counted again
+	spread    []region // those whose numbers follow in ends
+	volatile  bool     // only keys with an expiry count
+	countedAt int64    // Unix ms
+	draws     int64    // left until it is counted again
 
 	scan    engine.Scan
 	now     int64
@@ -78,11 +79,11 @@ func (x *Sampler) total(volatile bool, now int64, other *Sampler) int64 {
 		return 0
 	}
 	// While only the other sampler has keys, looking for the first one here costs too much to do it for each sample.
-	waits := x.ends != nil && x.ends[regions-1] == 0 && other != nil && other.draws > 0 && now == x.countedAt
+	waits := x.ends != nil && x.ends[len(x.ends)-1] == 0 && other != nil && other.draws > 0 && now == x.countedAt
 	if x.draws <= 0 && !waits || volatile != x.volatile || now-x.countedAt > countEvery {
 		x.count(volatile, now)
 	}
-	return x.ends[regions-1]
+	return x.ends[len(x.ends)-1]
 }
 
 func (x *Sampler) sample(n int, total, now int64, visit Sampled) {
@@ -92,7 +93,11 @@ func (x *Sampler) sample(n int, total, now int64, visit Sampled) {
 	x.visit = visit
 	for empty := 0; x.missing > 0 && x.passed < mostPassed; x.draws-- {
 		at, before := rand.Int64N(total), x.missing
-		x.draw(region(sort.Search(regions, func(r int) bool { return x.ends[r] > at })))
+		r := region(sort.Search(len(x.ends), func(r int) bool { return x.ends[r] > at }))
+		if r >= regions {
+			r = x.spread[r-regions]
+		}
+		x.draw(r)
 		empty += int(one(x.missing == before))
 		if empty == mostEmpty {
 			x.draws = 0
@@ -116,6 +121,14 @@ func (x *Sampler) count(volatile bool, now int64) {
 			total += max(x.store.slots[r].dead.Load(), 0)
 		}
 		x.ends[r] = total
+	}
+	x.ends, x.spread = x.ends[:regions], x.spread[:0]
+	for r, c := range x.store.usedSpreadRegions() {
+		if volatile {
+			c.keys = max(c.expiring, 0)
+		}
+		total += c.keys
+		x.ends, x.spread = append(x.ends, total), append(x.spread, r)
 	}
 	x.volatile, x.countedAt, x.draws = volatile, now, (total+3)/4
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Cursor is a position in the order of a database's keys: the slot, followed by the top hashBits
-// bits of the key's hash. Only in database 0 is the slot not 0. Keys with the same cursor are never
+// bits of the key's hash. In a database with one slot, that counts as 0. Keys with the same cursor are never
 // split. A cursor stays below 2^53, because clients written in JavaScript need that. 0 is the start.
 type Cursor uint64
 
@@ -21,6 +21,12 @@ const (
 
 // EndCursor is greater than all cursors.
 const EndCursor = Cursor(engine.Slots) << hashBits
+
+// CursorAt returns the cursor of a slot's first key.
+func CursorAt(slot uint16) Cursor { return Cursor(slot) << hashBits }
+
+// Slot returns the slot of a cursor that is less than EndCursor.
+func (c Cursor) Slot() int { return int(c >> hashBits) }
 
 // ErrWait means that a call would have to wait for a disk, but must not.
 var ErrWait = errors.New("replica: it takes a while")
@@ -59,10 +65,10 @@ func (s *Store) Scan(slots *SlotSet, from Cursor, count int, now int64, wait boo
 
 // cursor returns the cursor of the region's first key.
 func (r region) cursor() Cursor {
-	if r.space() > 0 {
+	if !ByName(r.space()) {
 		return 0
 	}
-	return Cursor(r) << hashBits
+	return CursorAt(r.slot())
 }
 
 // loggedIn returns the number of logged keys in a region.

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/rldb/rldb/replication/slotlog"
+
 // The engine keeps entries of different kinds apart by their space. Spaces 0 to 15 have the keys of the databases: see
 // order. These numbers are stored in data directories, and must not change.
 const (
@@ -17,13 +19,22 @@ const (
 	claimSpace   = 35 // slotlog.Claim; see movingAt for the meta
 	HistorySpace = 36 // slotlog.History, and the notices of tentative writes
 	BackoutSpace = 37 // the entries that an unfinished copy has replaced, which do not belong to the log: see Backout
+	IntentSpace  = 38 // the changes of a group that may not have committed: see logged_intent.go
+	CommitSpace  = 39 // the commit entries of groups; only in slotlog.SequencerSlot
+	markSpace    = 40 // the mark of a database that has been spread; spaces 41 to 55 have the spread keys: see spread.go
 )
 
 // Spaces returns the spaces in which the log of a slot has entries.
 func Spaces(slot uint16) []uint8 {
-	spaces := []uint8{loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace}
+	spaces := []uint8{loggedSpace, claimSpace, HistorySpace, pageSpace, noteSpace, garbageSpace, IntentSpace}
+	if slot == slotlog.SequencerSlot {
+		spaces = append(spaces, CommitSpace)
+	}
 	if slot > 0 && slot%slotFactor == 0 {
-		spaces = append(spaces, uint8(slot/slotFactor))
+		spaces = append(spaces, uint8(slot/slotFactor), markSpace)
+	}
+	for d := uint8(1); d < Databases; d++ {
+		spaces = append(spaces, Spread(d))
 	}
 	return spaces
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -32,9 +33,10 @@ func ReadStopped(r engine.Reader, now int64, visit func(*StoppedKey) error, repo
 	if err := s.readOrder(); err != nil {
 		report(fmt.Sprintf("keys may be in the wrong databases: %v", err))
 	}
-	for at := range region(regions) {
+	var damaged damagedSlots
+	for at := range everyRegion {
 		keys, err := s.list(at)
-		if err != nil {
+		if err != nil && damaged.add(at) {
 			report(fmt.Sprintf("keys of %s may be missing or outdated: %v", s.regionName(at), err))
 		}
 		for _, name := range slices.Sorted(maps.Keys(keys)) {
@@ -47,7 +49,7 @@ func ReadStopped(r engine.Reader, now int64, visit func(*StoppedKey) error, repo
 			if x == nil {
 				continue
 			}
-			x.Database, x.Name = s.order.database(k.Space), k.Name
+			x.Database, x.Name = Unspread(s.order.database(k.Space)), k.Name
 			s.err = nil
 			if err := visit(x); err != nil || s.err != nil { // visit reads the pages again
 				return errors.Join(err, s.err)
@@ -55,6 +57,19 @@ func ReadStopped(r engine.Reader, now int64, visit func(*StoppedKey) error, repo
 		}
 	}
 	return nil
+}
+
+// damagedSlots are the slots that cannot be read. Database 0 and the spread ones have a region each in a slot.
+type damagedSlots struct{ slots SlotSet }
+
+// add notes that a region cannot be read. It reports whether that is a new fault.
+func (d *damagedSlots) add(at region) bool {
+	if !ByName(at.space()) {
+		return true
+	}
+	known := d.slots.Has(at.slot())
+	d.slots.Add(at.slot())
+	return !known
 }
 
 // stoppedStore is the state of ReadStopped. The checker reads the pages of collections.
@@ -73,7 +88,10 @@ const (
 	noticeEntry // a tentative write has created the key
 )
 
-var errHalfCopied = errors.New("the node was getting a copy of the slot's log when it stopped")
+var (
+	errHalfCopied = errors.New("the node was getting a copy of the slot's log when it stopped")
+	errUnfinished = errors.New("a command on several slots was being committed when the node stopped; its changes here are left out")
+)
 
 func (s *stoppedStore) readOrder() error {
 	e, err := s.reader.Get(orderKey())
@@ -88,7 +106,7 @@ func (s *stoppedStore) readOrder() error {
 }
 
 func (s *stoppedStore) regionName(at region) string {
-	if at.space() == 0 {
+	if ByName(at.space()) {
 		return fmt.Sprintf("slot %d", at.slot())
 	}
 	return fmt.Sprintf("database %d", s.order.database(at.space()))
@@ -128,7 +146,7 @@ func (s *stoppedStore) addNotices(slot uint16, keys map[string]entryKinds) error
 	return err
 }
 
-// checkComplete returns an error if a slot has half a copy of its log.
+// checkComplete returns an error if a slot has half a copy of its log, or an intent.
 func (s *stoppedStore) checkComplete(slot uint16) error {
 	var incomplete uint64
 	err := s.reader.Each(slot, stateSpace, func(k engine.Key, m engine.Meta) {
@@ -139,7 +157,9 @@ func (s *stoppedStore) checkComplete(slot uint16) error {
 	if err == nil && incomplete != 0 {
 		return errHalfCopied
 	}
-	return err
+	var unfinished error
+	err = cmp.Or(err, s.reader.Each(slot, IntentSpace, func(engine.Key, engine.Meta) { unfinished = errUnfinished }))
+	return cmp.Or(err, unfinished)
 }
 
 // read returns the value of a key, or nil if it has none.

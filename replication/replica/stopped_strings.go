@@ -88,7 +88,7 @@ func MakePlain(e engine.Engine, log *slog.Logger) error {
 // pagedStrings returns the keys of all strings in pages, or ErrNotPlain.
 func (s *Store) pagedStrings() (keys []engine.Key, _ error) {
 	for slot := range uint16(engine.Slots) {
-		for space := uint8(1); space < engine.Spaces; space++ {
+		for space := uint8(1); space < engine.SpaceCount; space++ {
 			if space != pageSpace && space != noteSpace && space != garbageSpace && s.eng.Len(slot, space) > 0 {
 				return nil, ErrNotPlain
 			}

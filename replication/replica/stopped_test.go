@@ -93,6 +93,7 @@ func TestReadStoppedChoosesTheValue(t *testing.T) {
 		{"a tentative write meets an expired value",
 			keyEntries{0: entry(written("v", 900, now-800)), loggedSpace: logged, HistorySpace: notice}, "logged", ""},
 		{"half a copy", keyEntries{loggedSpace: logged, stateSpace: {Found: true, Meta: pair(5, 1).Meta}}, "logged", "getting a copy"},
+		{"an intent", keyEntries{loggedSpace: logged, IntentSpace: {Found: true, Value: []byte("changes")}}, "logged", "being committed"},
 		{"a wrong checksum", keyEntries{0: flipped}, "", `key "k" is damaged`},
 		{"a damaged logged value", keyEntries{0: entry(older), loggedSpace: {}}, "", `key "k" is damaged`},
 		{"a damaged plain record", keyEntries{0: {}, loggedSpace: logged}, "logged", `key "k" may be`},

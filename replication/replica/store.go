@@ -73,9 +73,11 @@ type Store struct {
 	// random is the source of further actors.
 	random func() uint64
 	slots  [regions]slot
-	due    dueTime                       // of all slots
-	used   [regions/64 + 1]atomic.Uint64 // see Used
-	far    atomic.Pointer[farthest]      // see Mint; nil if it is not needed yet
+	// terms counts how often this node has begun to lead each slot. It is nil unless the store is that of the logs.
+	terms *[engine.Slots]atomic.Uint32
+	due   dueTime                       // of all slots
+	used  [regions/64 + 1]atomic.Uint64 // see Used
+	far   atomic.Pointer[farthest]      // see Mint; nil if it is not needed yet
 
 	volatile bool
 
@@ -118,6 +120,9 @@ type Store struct {
 
 	exclusion exclusion
 	census    census
+	spread    [Databases]atomic.Pointer[spreadCensus] // by the number of the other form
+
+	onSpreadError atomic.Pointer[func()] // may be nil
 
 	stop chan struct{}
 	wg   sync.WaitGroup

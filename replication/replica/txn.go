@@ -43,6 +43,7 @@ type Txn struct {
 	lent    *workspace  // nil until a collection is used
 
 	journal *Journal     // nil unless the leader of a slot runs the transaction
+	draft   *Draft       // nil unless the sequencer runs it
 	fresh   []int        // memory for the journal
 	parts   parts        // of strings
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
@@ -221,7 +222,10 @@ func (t *Txn) Version(i int) uint64 {
 	if v := t.vals[i].version; v != absent {
 		return v
 	}
-	return absent + t.store.versionOfMissing(&t.eng.Keys[i]).Load() // only here, because it is rarely in a cache
+	if t.draft != nil {
+		return absent + t.draft.find(&t.eng.Keys[i]).missing
+	}
+	return absent + t.store.missingVersion(&t.eng.Keys[i]) // only here, because it is rarely in a cache
 }
 
 // Set sets the value of key i. data must not change until the transaction has ended. It may be the
@@ -336,6 +340,12 @@ func (s *Store) Try(t *Txn) bool {
 		s.reap(t)
 	}
 	return true
+}
+
+// TryWith is Try with a step that replaces the previous one.
+func (s *Store) TryWith(t *Txn, step Step) bool {
+	t.step = step
+	return s.Try(t)
 }
 
 // ended must be called after the last run of a transaction. Only now can the sweep find what it has removed.

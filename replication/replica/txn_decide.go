@@ -81,6 +81,9 @@ func (t *Txn) Decide(e *engine.Txn) {
 	if t.journal != nil && t.journal.Unlogged != nil { // the step has added such keys
 		return
 	}
+	if t.draft != nil && !t.placePages() {
+		return
+	}
 	t.heads = t.heads[:0]
 	paged := len(t.pages.all) > 0
 	for i := range t.vals {
@@ -148,7 +151,7 @@ func (t *Txn) load(i int, old *engine.Entry) {
 	}
 	if t.eng.Mode != engine.MetaOnly && (v.found || old.Found && hashOf(&old.Meta) != 0) {
 		t.decode(v, old)
-		if t.journal != nil { // versions must grow even if the previous leader's clock was ahead
+		if t.journal != nil || t.draft != nil { // versions must grow even if the previous leader's clock was ahead
 			v.floor = record.HLC(v.version)
 		}
 	}
@@ -211,7 +214,7 @@ func (t *Txn) save(i int, old *engine.Entry, c *engine.Change) {
 		s.setState(&v.before, k, &old.Meta)
 	}
 	lapsed := v.before.shown > 0 && v.before.shown <= t.now
-	if v.deleted && !v.found && v.version == absent { // the key has existed only within the transaction
+	if v.transient() {
 		s.versionOfMissing(k).Add(1)
 	}
 	switch {

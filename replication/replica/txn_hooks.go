@@ -31,7 +31,7 @@ func (t *Txn) Begin(step Step) {
 // that the record is damaged.
 func (t *Txn) Load(i int, w *record.Versioned, corrupt bool) {
 	v := &t.vals[i]
-	*v = val{version: w.Vector.Hash(), corrupt: corrupt, found: corrupt}
+	*v = val{version: w.Vector.Hash(), corrupt: corrupt, found: corrupt, floor: max(w.Vector.Max(), 1)}
 	if corrupt {
 		return
 	}
@@ -78,4 +78,14 @@ func (t *Txn) Outcome(i int) (r Result, data []byte, expireAt int64) {
 func (t *Txn) Finish(err error, pos engine.Position, changes int) {
 	t.eng.Err, t.eng.Pos, t.changes = err, pos, changes
 	t.step.Done(t)
+}
+
+// InOneSlot reports whether all keys of the transaction are in the same slot.
+func (t *Txn) InOneSlot() bool {
+	for i := 1; i < t.Len(); i++ {
+		if t.KeyAt(i).Slot != t.KeyAt(0).Slot {
+			return false
+		}
+	}
+	return true
 }

@@ -102,7 +102,11 @@ func (t *Txn) Pages() collection.Pages { return (*txnPages)(t) }
 
 // Name implements collection.Pages.
 func (p *txnPages) Name() uint64 {
-	return max(p.store.random()&^slotMask, engine.Slots) | uint64(p.eng.Keys[0].Slot)
+	slot := p.eng.Keys[0].Slot
+	if p.draft != nil {
+		slot = p.draft.pageSlot
+	}
+	return max(p.store.random()&^slotMask, engine.Slots) | uint64(slot)
 }
 
 const missingPage = "replica: a page is missing, so Decide must be called again"

@@ -40,11 +40,15 @@ func (t *Txn) mayPage(v *val, at, n int) bool {
 	if max(len(v.data), at+n) <= mostInRecord || t.store.replicated || !t.Advanced() {
 		return false
 	}
-	if t.journal == nil || t.journal.Most == 0 {
-		return true
+	var most int
+	switch {
+	case t.draft != nil:
+		most = t.draft.most
+	case t.journal != nil:
+		most = t.journal.Most
 	}
-	moved, most := t.parts.moved+len(v.data), t.journal.Most
-	return moved <= most/2 && moved+n <= most-most/8
+	moved := t.parts.moved + len(v.data)
+	return most == 0 || moved <= most/2 && moved+n <= most-most/8
 }
 
 // moveToPages moves a string from its record to pages. It does nothing if the step must run again.

@@ -31,10 +31,19 @@ func (t *Txn) Has(k engine.Key) bool {
 func (t *Txn) Deciding() bool { return t.deciding }
 
 // Leave makes the transaction run again without locks. Decide must return at once.
-func (t *Txn) Leave() { t.left = true }
+func (t *Txn) Leave() {
+	if t.journal != nil && t.journal.Brief {
+		t.parts.err = ErrSpans
+		return
+	}
+	t.left = true
+}
 
 // LeaveContended is Leave for a step that expects others to change its keys. These writes wait for its first run already.
-func (t *Txn) LeaveContended() { t.left, t.contention.expected = true, true }
+func (t *Txn) LeaveContended() {
+	t.contention.expected = true
+	t.Leave()
+}
 
 // Conflicted reports whether the step runs once more, because its keys have changed during a run without locks.
 func (t *Txn) Conflicted() bool { return t.contention.met }
@@ -42,7 +51,7 @@ func (t *Txn) Conflicted() bool { return t.contention.met }
 // Overtaken reports whether the step runs without locks, and others have changed its keys since it has read them. It may
 // then have met pages that do not fit together, and this run does not count.
 func (t *Txn) Overtaken() bool {
-	if !t.unlocked {
+	if !t.unlocked || t.draft != nil {
 		return false
 	}
 	now, err := t.store.read(t.eng.Keys)
