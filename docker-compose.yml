@@ -1,7 +1,10 @@
 # Five nodes that form one cluster by themselves:
 #
 #   docker compose up --build          (or docker-compose, from 1.29 on)
-#   redis-cli -c -p 7001 SET foo bar
+#   redis-cli -p 7001 SET foo bar
+#
+# With "forward all", any program can use any node as if it were one Redis. For
+# Redis Cluster clients, set RLDB_FORWARD=no: docs/clients.md compares the modes.
 #
 # Clients on this machine and the nodes among each other need different addresses:
 # --advertise is what clients are told, so that they can follow every MOVED, and
@@ -17,6 +20,7 @@ x-node: &node
     RLDB_PROTECTED_MODE: "no"
     RLDB_REQUIREPASS: ${RLDB_REQUIREPASS:-}
     RLDB_CLUSTER: "yes"
+    RLDB_FORWARD: ${RLDB_FORWARD:-all}
     RLDB_CLUSTER_SECRET: ${RLDB_CLUSTER_SECRET:-a secret of this compose file}
     RLDB_JOIN: node1:6379 node2:6379 node3:6379 node4:6379 node5:6379
 

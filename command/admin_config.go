@@ -12,9 +12,9 @@ import (
 func configRows() []row {
 	const ask = admin | noscript | loading | stale
 	subs := []row{
-		{name: "get", arity: -3, flags: ask, run: cmdConfigGet, since: "2.0.0", complexity: "O(N) with N settings.",
+		{name: "get", arity: -3, flags: ask | usesShared, run: cmdConfigGet, since: "2.0.0", complexity: "O(N) with N settings.",
 			summary: "Returns the settings whose names match a pattern.", syntax: "parameter..."},
-		{name: "set", arity: -4, flags: ask, run: cmdConfigSet,
+		{name: "set", arity: -4, flags: ask | usesShared, run: cmdConfigSet,
 			since: "2.0.0", complexity: "O(N) with N settings.", syntax: "data{parameter value}...",
 			summary: "Changes settings while the server runs. It changes all named settings or none."},
 		{name: "resetstat", arity: 2, flags: ask, run: cmdConfigResetStat,
@@ -45,8 +45,9 @@ func cmdConfigSet(c *call) {
 	for i := 2; i < len(c.Args); i += 2 {
 		pairs = append(pairs, [2]string{string(c.Args[i]), string(c.Args[i+1])})
 	}
-	srv, config, shared := c.srv, c.srv.config, c.srv.sharedAmong(pairs)
-	c.runJob(shared == nil, func(w *resp.Writer, wait bool) error {
+	srv, config := c.srv, c.srv.config
+	shared, own := srv.sharedAmong(pairs)
+	set := func(w *resp.Writer, wait bool) error {
 		done, err := true, error(nil)
 		if wait {
 			err = config.Set(pairs)
@@ -58,12 +59,21 @@ func cmdConfigSet(c *call) {
 			return replica.ErrWait
 		case err != nil:
 			return errors.New(asC(err.Error()))
-		case shared != nil:
-			srv.share(shared)
 		}
-		w.OK()
-		return nil
-	})
+		srv.unshare(own)
+		if shared != nil {
+			err = srv.share(shared)
+		}
+		if err == nil {
+			w.OK()
+		}
+		return err
+	}
+	if shared == nil {
+		c.runJob(true, set)
+	} else {
+		c.runWaiting(set)
+	}
 }
 
 func cmdConfigResetStat(c *call) {

@@ -37,16 +37,20 @@ type client struct {
 	written   *coordinator.Written // tracks the copies of the client's last write; nil if there was none
 	nudging   nudging
 	wishes    syncWishes
+	caughtUp  bool      // its next command has waited for other members: see suspendsForMembers
+	receipts  *receipts // that the reply of its EXEC will wait for, or nil
 	// readUpTo is the end of the log that the client's replies so far depend on. wroteUpTo is the
 	// end of the part that the client may have written itself.
 	readUpTo, wroteUpTo engine.Position
 
 	left bool // the client has gone; the lock of waits guards this field
 
-	account  atomic.Pointer[acl.Account] // before a login, that of the default user
-	tracker  atomic.Pointer[tracker]     // nil unless it tracks keys; it changes only with the lock of tracking held
-	selected atomic.Uint32               // the database
-	last     atomic.Pointer[row]         // the last command; nil if it is unknown
+	account  atomic.Pointer[acl.Account]  // before a login, that of the default user
+	tracker  atomic.Pointer[tracker]      // nil unless it tracks keys; it changes only with the lock of tracking held
+	found    atomic.Pointer[remoteClient] // the target of its last REDIRECT, if another member has that
+	selected atomic.Uint32                // the database, by the client's number
+	numbers  atomic.Uint32                // a numbering
+	last     atomic.Pointer[row]          // the last command; nil if it is unknown
 	subs     [topicKinds]atomic.Int32
 	queueN   atomic.Int32 // len(queue), or -1 outside MULTI
 	queueMem atomic.Int64 // bytes in queue
@@ -207,7 +211,7 @@ func (x *clients) remove(cl *client) {
 	delete(x.all, cl.s.ID())
 }
 
-// get returns the client with an ID, or nil.
+// get returns the client of the session with a number, or nil.
 func (x *clients) get(id int64) *client {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

@@ -6,12 +6,14 @@ import (
 
 	"github.com/rldb/rldb/acl"
 	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/resp"
 )
 
 // killFilter selects the clients that CLIENT KILL closes. A client must match all fields that are
 // set.
 type killFilter struct {
-	id          int64
+	byID        bool
+	named       *client // with byID; nil if no client has the ID
 	ofType      bool
 	kind        clientType
 	addr, laddr string
@@ -23,7 +25,7 @@ type killFilter struct {
 func (f *killFilter) matches(cl *client, now time.Time) bool {
 	switch {
 	case cl == f.spare,
-		f.id != 0 && cl.s.ID() != f.id,
+		f.byID && cl != f.named,
 		f.account != nil && cl.account.Load() != f.account,
 		f.ofType && cl.kind() != f.kind,
 		f.addr != "" && cl.s.Remote() != f.addr,
@@ -35,17 +37,28 @@ func (f *killFilter) matches(cl *client, now time.Time) bool {
 }
 
 func cmdClientKill(c *call) {
-	if len(c.Args) == 3 {
-		if c.kill(killFilter{addr: addressArg(c.Args[2])}) == 0 {
-			c.Fail("ERR No such client")
-			return
+	byAddress := len(c.Args) == 3
+	c.onClients(byAddress, func(w *resp.Writer, killed clientsFound) {
+		switch {
+		case !byAddress:
+			w.Int(int64(killed.n))
+		case killed.n == 0:
+			w.Error("ERR No such client")
+		default:
+			w.OK()
 		}
-		c.W.OK()
-		return
+	})
+}
+
+// killClients runs CLIENT KILL on this node, and returns the number of clients.
+func (c *call) killClients() int {
+	if len(c.Args) == 3 {
+		return c.kill(killFilter{addr: addressArg(c.Args[2])})
 	}
 	if f := c.killFilter(); !c.Failed {
-		c.W.Int(int64(c.kill(f)))
+		return c.kill(f)
 	}
+	return 0
 }
 
 // addressArg converts an address to a filter. An empty address matches no client.
@@ -60,7 +73,9 @@ func addressArg(b []byte) string {
 func (c *call) killFilter() (f killFilter) {
 	f.spare = c.cl
 	c.Options(2,
-		"ID", func(i int) { f.id = c.IntIn(i, 1, math.MaxInt64, "ERR client-id should be greater than 0") },
+		"ID", func(i int) {
+			f.byID, f.named = true, c.namedClient(c.IntIn(i, 1, math.MaxInt64, "ERR client-id should be greater than 0"))
+		},
 		"TYPE", func(i int) { f.ofType, f.kind = true, c.clientTypeArg(i) },
 		"ADDR", func(i int) { f.addr = addressArg(c.Args[i]) },
 		"LADDR", func(i int) { f.laddr = addressArg(c.Args[i]) },

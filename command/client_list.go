@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/resp"
 )
 
 // clientType is a type of client for CLIENT LIST and CLIENT KILL.
@@ -32,6 +33,11 @@ func (c *call) clientTypeArg(i int) clientType {
 }
 
 func cmdClientList(c *call) {
+	c.onClients(false, func(w *resp.Writer, found clientsFound) { w.Verbatim("txt", string(found.text)) })
+}
+
+// listClients returns this node's lines of CLIENT LIST.
+func (c *call) listClients() []byte {
 	all := c.srv.clients.list()
 	switch {
 	case len(c.Args) == 2:
@@ -41,7 +47,7 @@ func cmdClientList(c *call) {
 	case len(c.Args) > 3 && c.Is(2, "ID"):
 		all = nil
 		for i := 3; i < len(c.Args); i++ {
-			if cl := c.srv.clients.get(c.IntOr(i, "ERR Invalid client ID")); cl != nil {
+			if cl := c.namedClient(c.IntOr(i, "ERR Invalid client ID")); cl != nil {
 				all = append(all, cl)
 			}
 		}
@@ -52,9 +58,7 @@ func cmdClientList(c *call) {
 	for _, cl := range all {
 		text = c.srv.describeClient(text, cl)
 	}
-	if !c.Failed {
-		c.W.Verbatim("txt", string(text))
-	}
+	return text
 }
 
 // describeClient appends a client's line of CLIENT LIST. fd is always -1, because the number of the
@@ -74,8 +78,8 @@ func (s *Server) describeClient(to []byte, cl *client) []byte {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	to = fmt.Appendf(to, "id=%d addr=%s laddr=%s fd=-1 name=%s age=%d idle=%d flags=%s db=%d",
-		x.ID(), x.Remote(), x.Local(), cl.name, seconds(now.Sub(x.Created())), seconds(now.Sub(x.Active())),
-		s.letters(cl), cl.database())
+		s.idOf(cl), x.Remote(), x.Local(), cl.name, seconds(now.Sub(x.Created())), seconds(now.Sub(x.Active())),
+		s.letters(cl), cl.selected.Load())
 	to = fmt.Appendf(to, " sub=%d psub=%d ssub=%d multi=%d watch=%d", cl.subs[channelTopic].Load(),
 		cl.subs[patternTopic].Load(), cl.subs[shardTopic].Load(), cl.queueN.Load(), cl.watchN.Load())
 	to = fmt.Appendf(to, " qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=%d rbs=0 rbp=0 obl=0 oll=%d omem=%d tot-mem=%d"+

@@ -1,6 +1,9 @@
 package command
 
-import "github.com/rldb/rldb/command/internal/datatype"
+import (
+	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/resp"
+)
 
 // The subcommands of CLIENT that concern the calling connection.
 
@@ -76,11 +79,15 @@ func cmdClientNoEvict(c *call) {
 }
 
 func cmdClientUnblock(c *call) {
+	c.onClients(true, func(w *resp.Writer, found clientsFound) { w.Int(int64(found.n)) })
+}
+
+// unblockClient runs CLIENT UNBLOCK on this node, and returns the number of clients.
+func (c *call) unblockClient() int {
 	reason := 0
 	if len(c.Args) == 4 {
 		reason = c.Choice(3, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR", "TIMEOUT", "ERROR")
 	}
-	if id := c.IntArg(2); !c.Failed {
-		c.W.Int(int64(bit(c.srv.waits.unblock(id, reason == 1))))
-	}
+	cl := c.namedClient(c.IntArg(2))
+	return bit(!c.Failed && cl != nil && c.srv.waits.unblock(cl.s.ID(), reason == 1))
 }

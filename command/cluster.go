@@ -14,7 +14,7 @@ import (
 // not depend on a cluster. It rejects all other subcommands, as Redis does without cluster mode.
 func clusterRows() []row {
 	subs := slices.Concat(clusterSlotRows(), clusterViewRows(), clusterChangeRows(), clusterRefusedRows(),
-		[]row{helpRow("5.0.0", "")})
+		[]row{spreadRow(), helpRow("5.0.0", "")})
 	return []row{
 		{name: "cluster", arity: -2, sub: subs, since: "3.0.0",
 			complexity: "Depends on the subcommand.", summary: "Shows slots and nodes, and changes the cluster."},

@@ -62,6 +62,7 @@ func cmdClusterInfo(c *call) {
 	w.Field("cluster_stats_messages_received", received)
 	w.Field("total_cluster_links_buffer_limit_exceeded", 0)
 	w.membership(c.view, f)
+	w.spreadDatabases()
 	w.copies()
 	c.W.Verbatim("txt", w.Info())
 }

@@ -28,9 +28,10 @@ func (t *Topology) cached(n int, create func() []byte) []byte {
 	return e.b
 }
 
-// mode returns the mode that clients see.
+// mode returns the mode that clients see. With forward all it is that of one Redis, because some clients would otherwise
+// refuse commands on several slots, and add up the keys of all nodes.
 func (s *Server) mode() string {
-	if s.cluster != nil {
+	if s.cluster != nil && !s.Settings().ForwardAll {
 		return "cluster"
 	}
 	return "standalone"

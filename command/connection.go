@@ -182,7 +182,7 @@ func cmdHello(c *call) {
 	if proto != c.W.Proto() {
 		c.switchProto(proto)
 	}
-	c.reply(mapOf{"server", "redis", "version", c.srv.Settings().RedisVersion, "proto", proto, "id", c.s.ID(),
+	c.reply(mapOf{"server", "redis", "version", c.srv.Settings().RedisVersion, "proto", proto, "id", c.srv.idOf(c.cl),
 		"mode", c.srv.mode(), "role", "master", "modules", arrayOf{}})
 }
 

@@ -45,7 +45,7 @@ func clientRows() []row {
 func clientSelfRows() []row {
 	const base = noscript | loading | stale | anywhere
 	return []row{
-		{name: "id", arity: 2, flags: base, run: func(c *call) { c.W.Int(c.s.ID()) },
+		{name: "id", arity: 2, flags: base, run: func(c *call) { c.W.Int(c.srv.idOf(c.cl)) },
 			since: "5.0.0", complexity: "O(1)", summary: "Returns the ID of this connection."},
 		{name: "info", arity: 2, flags: base, run: cmdClientInfo, since: "6.2.0", complexity: "O(1)",
 			summary: "Describes this connection."},
@@ -64,7 +64,7 @@ func clientSelfRows() []row {
 			since: "6.0.0", complexity: "O(1)", summary: "Returns the client that gets this one's invalidations: 0 for itself, -1 for none."},
 		{name: "trackinginfo", arity: 2, flags: base, run: cmdClientTrackingInfo, since: "6.2.0", complexity: "O(1)",
 			summary: "Shows how this client tracks keys."},
-		{name: "tracking", arity: -3, flags: base, run: cmdClientTracking, since: "6.0.0", complexity: "O(1)",
+		{name: "tracking", arity: -3, flags: base | usesShared, run: cmdClientTracking, since: "6.0.0", complexity: "O(1)",
 			summary: "Makes the server tell the client when keys change that it may have cached.",
 			syntax:  "status(ON|OFF) [REDIRECT=client-id:integer] [PREFIX=prefix]... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]"},
 		{name: "caching", arity: 3, flags: base, run: cmdClientCaching, since: "6.0.0", complexity: "O(1)",

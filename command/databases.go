@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"time"
 
@@ -11,7 +12,8 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// There are replica.Databases databases. In a cluster, each but database 0 has one slot, and needs the setting forward.
+// There are replica.Databases databases. In a cluster, each but database 0 needs the setting forward, and has one slot
+// until it is spread.
 
 // databaseRows returns the commands on databases.
 func databaseRows() []row {
@@ -36,30 +38,34 @@ func databaseRows() []row {
 
 const errDBIndex = "ERR DB index is out of range"
 
-// database returns the number of the database that the connection uses.
-func (cl *client) database() uint8 { return uint8(cl.selected.Load()) }
-
-// databaseNamed returns the database with a number, if there is one.
-func databaseNamed(word []byte) (d uint8, ok bool) {
-	n, ok := datatype.ParseInt(word)
-	return uint8(n), ok && n >= 0 && n < replica.Databases
-}
-
-// databaseArg returns argument i, the number of a database. In a cluster it must be 0, unless commands are forwarded.
+// databaseArg returns the stored database that argument i names. In a cluster it must be 0, unless commands are forwarded.
 func (c *call) databaseArg(i int) uint8 {
 	n := c.IntArg(i)
 	if n < math.MinInt32 || n > math.MaxInt32 {
 		c.Fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	}
 	switch {
-	case c.srv.cluster != nil && c.row.full == "copy" && n != int64(c.Database):
+	case c.srv.keepsToSlot() && c.row.full == "copy" && n != int64(c.cl.numbering().shown(c.Database)):
 		c.Fail("ERR Copying to another database is not allowed in cluster mode")
 	case c.row.full == "select" && !c.srv.maySelect(n):
 		c.Fail("ERR SELECT is not allowed in cluster mode")
 	case n < 0 || n >= replica.Databases:
 		c.Fail(errDBIndex)
 	}
-	return uint8(n)
+	return c.cl.numbering().stored(uint8(n) % replica.Databases)
+}
+
+// keepsToSlot reports whether a transaction can use the keys of only one slot.
+func (s *Server) keepsToSlot() bool {
+	return (s.cluster != nil || s.coordinator != nil) && !s.Settings().ForwardAll
+}
+
+// rowToRun returns the row by which a command of this node's clients or scripts runs.
+func (s *Server) rowToRun(r *row) *row {
+	if r.withAll != nil && s.holder != nil && s.Settings().ForwardAll {
+		return r.withAll
+	}
+	return r
 }
 
 func (s *Server) maySelect(database int64) bool {
@@ -68,15 +74,15 @@ func (s *Server) maySelect(database int64) bool {
 
 func cmdSelect(c *call) {
 	if d := c.databaseArg(1); !c.Failed {
-		c.cl.selected.Store(uint32(d))
+		c.cl.use(d)
 		c.W.OK()
 	}
 }
 
 // selects returns the database after a queued command, which changes only with SELECT.
-func (s *Server) selects(q *queued, now uint8) uint8 {
+func (c *call) selects(q *queued, now uint8) uint8 {
 	if q.row.full == "select" {
-		if d, ok := databaseNamed(q.args[1]); ok && s.maySelect(int64(d)) {
+		if d, ok := c.cl.numbering().named(q.args[1]); ok && c.srv.maySelect(int64(d)) {
 			return d
 		}
 	}
@@ -85,7 +91,7 @@ func (s *Server) selects(q *queued, now uint8) uint8 {
 
 // targetFunc returns the database of a command's last key, if that may differ from the one that the
 // connection uses. It may also add the position of that key.
-type targetFunc func(args [][]byte, pos []int, selected uint8) (_ []int, database uint8)
+type targetFunc func(args [][]byte, pos []int, selected uint8, n numbering) (_ []int, database uint8)
 
 // places are the positions of a command's keys among its words, and their databases.
 type places struct {
@@ -95,14 +101,14 @@ type places struct {
 
 // places returns the places of a command's keys. It uses the memory of pos. If the words are invalid,
 // there are none.
-func (r *row) places(args [][]byte, pos []int, selected uint8) places {
+func (r *row) places(args [][]byte, pos []int, selected uint8, n numbering) places {
 	pos, ok := r.keyPositions(args, pos)
 	if !ok {
 		return places{pos: pos[:0]}
 	}
 	x := places{pos, selected, selected}
 	if r.target != nil {
-		x.pos, x.last = r.target(args, pos, selected)
+		x.pos, x.last = r.target(args, pos, selected, n)
 	}
 	return x
 }
@@ -110,6 +116,17 @@ func (r *row) places(args [][]byte, pos []int, selected uint8) places {
 // key returns the i-th key.
 func (x *places) key(args [][]byte, i int) engine.Key {
 	return replica.KeyIn(x.database(i), args[x.pos[i]])
+}
+
+// keys yields all keys.
+func (x places) keys(args [][]byte) iter.Seq[engine.Key] {
+	return func(yield func(engine.Key) bool) {
+		for i := range x.pos {
+			if !yield(x.key(args, i)) {
+				return
+			}
+		}
+	}
 }
 
 // database returns the database of the i-th key.
@@ -122,9 +139,9 @@ func (x *places) database(i int) uint8 {
 
 // addKeys adds the keys of a command to a transaction. It returns their positions among the words and
 // their indexes in the transaction. selected is the database that the connection uses.
-func (r *row) addKeys(t *replica.Txn, selected uint8, args [][]byte, pos, keys []int) (_, _ []int) {
-	x := r.places(args, pos, selected)
-	if t.Replicated() { // another database has another log, so the handler will refuse it
+func (r *row) addKeys(c *call, selected uint8, args [][]byte, pos, keys []int) (_, _ []int) {
+	t, x := c.Txn, r.places(args, pos, selected, c.cl.numbering())
+	if r.target != nil && c.srv.keepsToSlot() { // another database has another log, so the handler will refuse it
 		x.last = selected
 	}
 	var k engine.Key // set in place, because copying a key that was just built stalls the processor
@@ -132,23 +149,28 @@ func (r *row) addKeys(t *replica.Txn, selected uint8, args [][]byte, pos, keys [
 		replica.SetKey(&k, x.database(i), args[p])
 		keys = append(keys, t.Key(k))
 	}
+	if r.anchors != nil {
+		for _, k := range r.anchors(args, c.cl.numbering()) {
+			t.Key(k)
+		}
+	}
 	return x.pos, keys
 }
 
 // moveTarget adds the key of MOVE in the other database.
-func moveTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
-	if d, ok := databaseNamed(args[2]); ok {
+func moveTarget(args [][]byte, pos []int, selected uint8, n numbering) ([]int, uint8) {
+	if d, ok := n.named(args[2]); ok {
 		return append(pos, 1), d
 	}
 	return pos, selected
 }
 
 // copyTarget finds the option DB of COPY.
-func copyTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
+func copyTarget(args [][]byte, pos []int, selected uint8, n numbering) ([]int, uint8) {
 	for i := 3; i+1 < len(args); i++ {
 		if datatype.EqualFold(args[i], "DB") {
 			i++
-			if d, ok := databaseNamed(args[i]); ok {
+			if d, ok := n.named(args[i]); ok {
 				selected = d
 			}
 		}
@@ -157,7 +179,7 @@ func copyTarget(args [][]byte, pos []int, selected uint8) ([]int, uint8) {
 }
 
 func cmdMove(c *call) {
-	if c.srv.cluster != nil {
+	if c.srv.keepsToSlot() {
 		c.Fail("ERR MOVE is not allowed in cluster mode")
 	}
 	c.databaseArg(2)
@@ -175,25 +197,32 @@ func cmdMove(c *call) {
 	}
 }
 
+// swapArgs returns the stored databases that SWAPDB names.
+func (c *call) swapArgs() (a, b uint8) {
+	first := c.IntIn(1, math.MinInt32, math.MaxInt32, "ERR invalid first DB index")
+	second := c.IntIn(2, math.MinInt32, math.MaxInt32, "ERR invalid second DB index")
+	if min(first, second) < 0 || max(first, second) >= replica.Databases {
+		c.Fail(errDBIndex)
+		return 0, 0
+	}
+	return c.cl.numbering().stored(uint8(first)), c.cl.numbering().stored(uint8(second))
+}
+
 func cmdSwapDB(c *call) {
 	if c.srv.cluster != nil {
 		c.Fail("ERR SWAPDB is not allowed in cluster mode")
 	}
-	a := c.IntIn(1, math.MinInt32, math.MaxInt32, "ERR invalid first DB index")
-	b := c.IntIn(2, math.MinInt32, math.MaxInt32, "ERR invalid second DB index")
-	if min(a, b) < 0 || max(a, b) >= replica.Databases {
-		c.Fail(errDBIndex)
-	}
+	a, b := c.swapArgs()
 	if c.Failed || a == b {
 		c.OK()
 		return
 	}
-	srv, store, wake := c.srv, c.srv.store, c.wakesIn(uint8(a), uint8(b))
+	srv, store, wake := c.srv, c.srv.store, c.wakesIn(a, b)
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
-		if err := srv.touchWatched(uint8(a), uint8(b)); err != nil {
+		if err := srv.touchWatched(a, b); err != nil {
 			return err
 		}
-		pos, err := store.Swap(uint8(a), uint8(b))
+		pos, err := store.Swap(a, b)
 		if err != nil {
 			return err
 		}
@@ -207,7 +236,7 @@ func cmdSwapDB(c *call) {
 		return nil
 	})
 	if c.InScript && !c.Failed {
-		c.Txn.Swapped(uint8(a), uint8(b))
+		c.Txn.Swapped(a, b)
 	}
 }
 

@@ -204,11 +204,12 @@ func cmdDebugDigest(c *call) {
 	srv := c.srv
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		var all digest
-		for d := range uint8(replica.Databases) {
+		for number := range uint8(replica.Databases) {
+			d := srv.heldAs(number)
 			if srv.store.KeysIn(replica.Database(d)) == 0 {
 				continue
 			}
-			all.number(uint32(d))
+			all.number(uint32(number))
 			if err := srv.digestDatabase(&all, d); err != nil {
 				return err
 			}

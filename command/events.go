@@ -109,7 +109,7 @@ func keyEventOf(k engine.Key, name string) keyEvent { return keyEvent{k.Space, s
 
 // publishEvent sends an event to the subscribers of its key, and to those of its name.
 func (s *Server) publishEvent(e keyEvent) {
-	database := strconv.Itoa(int(e.database))
+	database := strconv.Itoa(int(s.numbering().shown(e.database)))
 	if s.publishes('K') {
 		s.announce([]byte("__keyspace@"+database+"__:"+e.key), []byte(e.name))
 	}
@@ -122,7 +122,8 @@ func (s *Server) publishEvent(e keyEvent) {
 // subscribe at each member.
 func (s *Server) announce(channel, message []byte) {
 	if s.actsAsOne() {
-		s.cluster.Publish(channel, message)
+		s.publish(channelTopic, channel, message, nil, nil)
+		return
 	}
 	s.hub.publish(channelTopic, channel, message, nil)
 }

@@ -102,11 +102,15 @@ func TestEvictionOfCollections(t *testing.T) {
 	n, p := startCache(t)
 	p.fill(2000, "HSET large f%d "+kilobyte)
 	p.do("EXPIRE large 100")
-	p.fill(100, "SET k%d v EX 9999")
-	n.limit("volatile-ttl", 0)
-	n.set(func(s *Settings) { s.Eviction.Samples = 1000 })
+	p.fill(10, "SET k%d v EX 9999")
+	limit := n.srv.usedMemory()
+	n.set(func(s *Settings) { // in one step, because a smaller sample may miss the hash
+		s.Eviction = eviction.Named("volatile-ttl")
+		s.Eviction.Samples = 1000
+		s.MaxMemory = limit
+	})
 	p.fill(1000, "SET new%d "+kilobyte)
-	p.play([]exchange{{"EXISTS large", ":0\r\n"}, {"DBSIZE", ":1100\r\n"}})
+	p.play([]exchange{{"EXISTS large", ":0\r\n"}, {"DBSIZE", ":1010\r\n"}})
 }
 
 // TestNothingToEvict checks that writes are refused while no key may go, and accepted again when one may.

@@ -23,12 +23,12 @@ func exportRows() []row {
 }
 
 func cmdRldbKeys(c *call) {
-	database := uint8(c.IntIn(1, 0, replica.Databases-1, "ERR DB index is out of range"))
+	number := uint8(c.IntIn(1, 0, replica.Databases-1, errDBIndex))
 	from, count := c.CursorArg(2), c.IntIn(3, 1, manyKeys, "ERR the count must be between 1 and 10000")
 	if c.Failed {
 		return
 	}
-	store, now := c.srv.store, c.Now
+	store, now, database := c.srv.store, c.Now, c.srv.heldAs(number)
 	c.runJob(false, func(w *resp.Writer, _ bool) error {
 		names, next, err := listKeys(store, replica.Database(database), replica.Cursor(from), int(count), now)
 		if err != nil {

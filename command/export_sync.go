@@ -20,7 +20,7 @@ import (
 )
 
 // SYNC sends an RDB file, and closes the connection. Each key is as it was at some moment during the transfer. In a
-// cluster the file has the keys whose primary is this node.
+// cluster the file has the keys whose primary is this node, or with forward all those of the whole cluster.
 
 // syncWishes is what a client has said with REPLCONF.
 type syncWishes struct {
@@ -61,9 +61,11 @@ func cmdReplConf(c *call) {
 type transfer struct {
 	srv *Server
 	syncWishes
-	out      *resp.Feed
-	slots    [replica.Databases]*replica.SlotSet
-	requests [replica.Databases]*message // the beginning of those for keys; nil: the database is left out
+	out        *resp.Feed
+	everywhere bool                     // the keys are those of the whole cluster
+	databases  [replica.Databases]uint8 // by the numbers of clients, as are the next two fields
+	slots      [replica.Databases]*replica.SlotSet
+	requests   [replica.Databases]*message // the beginning of those for keys; nil: the database is left out
 }
 
 func cmdSync(c *call) {
@@ -78,15 +80,16 @@ func cmdSync(c *call) {
 		return
 	}
 	srv.stats.addSyncs(1)
-	t := &transfer{srv: srv, syncWishes: c.cl.wishes, out: c.s.Feed()}
-	for d := uint8(0); d < replica.Databases && !t.functions; d++ {
-		t.slots[d] = replica.Database(d)
-		if c.view != nil && d == 0 {
-			t.slots[d] = c.view.mine
+	t := &transfer{srv: srv, syncWishes: c.cl.wishes, out: c.s.Feed(), everywhere: c.coversCluster()}
+	for number := uint8(0); number < replica.Databases && !t.functions; number++ {
+		d := srv.heldAs(number)
+		t.databases[number], t.slots[number] = d, replica.Database(d)
+		if c.view != nil && replica.ByName(d) {
+			t.slots[number] = c.view.mine.In(d)
 		}
-		if c.view == nil || d == 0 || c.view.advertised(replica.KeyIn(d, nil).Slot) {
-			t.requests[d] = c.request(new(message), forOne, d)
-			t.requests[d].numbers[1] = 2 // the protocol of the replies
+		if c.view == nil || replica.ByName(d) || t.everywhere || c.view.advertised(replica.KeyIn(d, nil).Slot) {
+			t.requests[number] = c.request(new(message), forOne, d)
+			t.requests[number].numbers[1] = 2 // the protocol of the replies
 		}
 	}
 	client := c.s.Remote()
@@ -156,17 +159,35 @@ func (t *transfer) write(to io.Writer) error {
 	}
 	for d := range uint8(replica.Databases) {
 		for from, more := replica.Cursor(0), t.requests[d] != nil; more; more = from != 0 {
-			names, next, err := listKeys(srv.store, t.slots[d], from, syncKeys, srv.store.Now(time.Now()))
-			if err == nil {
-				err = t.writeKeys(w, d, slices.Compact(slices.Sorted(slices.Values(names)))) // siblings are listed twice
-			}
-			from = next
+			names, next, err := t.list(d, from)
 			if err != nil {
 				return err
 			}
+			for some := range slices.Chunk(names, syncKeys) {
+				if err := t.writeKeys(w, d, some); err != nil {
+					return err
+				}
+			}
+			from = next
 		}
 	}
 	return w.Close()
+}
+
+// list returns some names from a cursor on, each once, and the next cursor.
+func (t *transfer) list(database uint8, from replica.Cursor) (names []string, next replica.Cursor, err error) {
+	srv := t.srv
+	if !t.everywhere {
+		names, next, err = listKeys(srv.store, t.slots[database], from, syncKeys, srv.store.Now(time.Now()))
+		return slices.Compact(slices.Sorted(slices.Values(names))), next, err // siblings are listed twice
+	}
+	next, err = srv.scanCluster(keyFilter{database: t.databases[database], kind: anyKind}, from, 16*syncKeys, func(page [][]byte) bool {
+		for _, name := range page {
+			names = append(names, string(name))
+		}
+		return true
+	})
+	return names, next, err
 }
 
 func (t *transfer) writeKeys(w *rdb.Writer, database uint8, names []string) error {

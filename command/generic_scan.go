@@ -80,22 +80,37 @@ func (s *keyScan) writePage() {
 	}
 }
 
-func cmdKeys(c *call) {
-	srv := c.srv
-	slots := c.slots()
-	now := c.Now
-	pattern := bytes.Clone(c.Args[1])
-	c.runJob(!srv.large(), func(w *resp.Writer, wait bool) error {
-		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: anyKind}
-		mark := w.Len()
-		if _, err := s.read(0, math.MaxInt64); err != nil {
+// replyNames replies with the names that a scan finds. head writes what comes before their list.
+func (c *call) replyNames(f keyFilter, from replica.Cursor, count int64, head func(*resp.Writer, replica.Cursor)) {
+	srv, slots, now := c.srv, c.slots(), c.Now
+	everywhere := c.coversCluster()
+	f.database, f.pattern = c.Database, bytes.Clone(f.pattern)
+	job := func(w *resp.Writer, wait bool) (err error) {
+		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: f.pattern, kind: f.kind}
+		mark, next := w.Len(), replica.Cursor(0)
+		if everywhere {
+			s.written, next, err = srv.writeClusterNames(w, f, from, count)
+		} else {
+			next, err = s.read(from, count)
+		}
+		if err != nil {
 			return err
 		}
 		body := w.Len()
+		head(w, next)
 		w.Array(s.written)
 		w.Hoist(mark, body)
 		return nil
-	})
+	}
+	if everywhere {
+		c.runWaiting(job)
+	} else {
+		c.runJob(count <= manyKeys || !srv.large(), job)
+	}
+}
+
+func cmdKeys(c *call) {
+	c.replyNames(keyFilter{pattern: c.Args[1], kind: anyKind}, 0, math.MaxInt64, func(*resp.Writer, replica.Cursor) {})
 }
 
 func cmdScan(c *call) {
@@ -112,23 +127,9 @@ func cmdScan(c *call) {
 	if c.Failed {
 		return
 	}
-	srv := c.srv
-	slots := c.slots()
-	now := c.Now
-	pattern = bytes.Clone(pattern)
-	c.runJob(count <= manyKeys || !srv.large(), func(w *resp.Writer, wait bool) error {
-		s := keyScan{srv: srv, w: w, slots: slots, now: now, wait: wait, pattern: pattern, kind: kind}
-		mark := w.Len()
-		next, err := s.read(replica.Cursor(from), count)
-		if err != nil {
-			return err
-		}
-		body := w.Len()
+	c.replyNames(keyFilter{pattern: pattern, kind: kind}, replica.Cursor(from), count, func(w *resp.Writer, next replica.Cursor) {
 		w.Array(2)
 		w.BulkString(strconv.FormatUint(uint64(next), 10))
-		w.Array(s.written)
-		w.Hoist(mark, body)
-		return nil
 	})
 }
 

@@ -54,6 +54,10 @@ func TestRename(t *testing.T) {
 }
 
 func TestCopy(t *testing.T) {
+	noDatabase := "-ERR DB index is out of range"
+	if byCoordinator() {
+		noDatabase = "-ERR Copying to another database is not allowed in cluster mode"
+	}
 	playTable(t, []genericStep{
 		{"COPY a b", ":0"},
 		{"SET a 1", "+OK"},
@@ -69,8 +73,8 @@ func TestCopy(t *testing.T) {
 		{"GET a", `"2"`},
 		{"COPY a a", "-ERR source and destination objects are the same"},
 		{"COPY missing missing REPLACE", "-ERR source and destination objects are the same"},
-		{"COPY a a DB 16", "-ERR DB index is out of range"},
-		{"COPY a b DB -1", "-ERR DB index is out of range"},
+		{"COPY a a DB 16", noDatabase},
+		{"COPY a b DB -1", noDatabase},
 		{"COPY a b DB x", "-ERR value is not an integer or out of range"},
 		{"COPY a b DB 00", "-ERR value is not an integer or out of range"},
 		{"COPY a b DB 2147483648", "-ERR value is out of range, value must between -2147483648 and 2147483647"},

@@ -30,6 +30,7 @@ type slowEngine struct {
 	starts int               // number of calls of Start
 	tries  int               // number of calls of Try
 	hold   func(*engine.Txn) // called on the goroutine of each transaction, before it runs
+	quick  string            // the key whose transactions run at once
 	refuse error             // the error of all writes
 	spares int               // except for this many
 	lost   error             // the error of Await
@@ -50,8 +51,12 @@ func (e *slowEngine) Upgraded() bool { return e.Engine.(engine.Upgrader).Upgrade
 func newSlowEngine() *slowEngine { return &slowEngine{Engine: memory.NewIndex()} }
 
 func (e *slowEngine) Try(t *engine.Txn) bool {
-	e.set(func() { e.tries++ })
-	return false
+	quick := false
+	e.set(func() {
+		e.tries++
+		quick = e.quick != "" && len(t.Keys) == 1 && string(t.Keys[0].Name) == e.quick
+	})
+	return quick && e.Engine.Try(t)
 }
 
 func (e *slowEngine) TryScan(s *engine.Scan) bool { return false }

@@ -44,6 +44,8 @@ var (
 // The lock may be taken while the keys of a transaction are locked (PUBLISH in EXEC), so its holder
 // must not call the store. The holder may only take the locks of sessions.
 type hub struct {
+	feeds feeds // get each change
+
 	mu     sync.RWMutex // guards the fields below
 	topics [topicKinds]map[string]*audience
 	total  int // number of subscriptions
@@ -74,6 +76,7 @@ func (h *hub) subscribe(cl *client, kind topicKind, name []byte) error {
 	cl.topics[kind][topic] = cl.nextTopic
 	cl.topicMem += int64(len(topic)) + topicCost
 	cl.subs[kind].Add(1)
+	h.feeds.count(kind, topic, 1)
 	return nil
 }
 
@@ -107,6 +110,7 @@ func (h *hub) unsubscribe(cl *client, kind topicKind, topic string) {
 	delete(cl.topics[kind], topic)
 	cl.topicMem -= int64(len(topic)) + topicCost
 	cl.subs[kind].Add(-1)
+	h.feeds.count(kind, topic, -1)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -120,6 +124,9 @@ func (h *hub) unsubscribe(cl *client, kind topicKind, topic string) {
 
 // unsubscribeAll ends all subscriptions of a client.
 func (h *hub) unsubscribeAll(cl *client) {
+	if cl.subscriptions() > 0 {
+		defer h.feeds.send(nil)
+	}
 	for kind := range topicKinds {
 		for topic := range cl.topics[kind] {
 			h.unsubscribe(cl, kind, topic)

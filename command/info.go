@@ -9,6 +9,7 @@ import (
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/replication/replica"
+	"github.com/rldb/rldb/resp"
 )
 
 func infoRows() []row {
@@ -78,24 +79,64 @@ func cmdInfo(c *call) {
 	}
 	everything := asked["all"] || asked["everything"]
 	usual := asked["default"] || len(c.Args) == 1
-	w := infoWriter{Report: infoReports.Get().(*metrics.Report), srv: c.srv, now: time.Now(), view: c.view}
-	defer infoReports.Put(w.Report)
-	w.Reset()
+	var sections []infoSection
+	for _, s := range infoSections() {
+		if everything || asked[s.name] || usual && s.inside {
+			sections = append(sections, s)
+		}
+	}
+	w := infoWriter{srv: c.srv, view: c.view}
 	if c.view != nil {
 		w.mine = c.view.mine
 	}
-	for _, s := range infoSections() {
-		if !everything && !asked[s.name] && (!usual || !s.inside) {
-			continue
+	if len(sections) == 0 || sections[len(sections)-1].name != "keyspace" || !c.coversCluster() {
+		w.reply(c.W, sections)
+		return
+	}
+	c.runWaiting(func(out *resp.Writer, _ bool) error { return w.replyForCluster(out, sections) })
+}
+
+// infoPatience is how long INFO tries to count the keys of the cluster if it has other sections, too.
+const infoPatience = 100 * time.Millisecond
+
+// replyForCluster is reply with the keys of the whole cluster. An operator needs the other sections most while slots are
+// missing, so it fails only if there are no others.
+func (w infoWriter) replyForCluster(out *resp.Writer, sections []infoSection) error {
+	patience := infoPatience
+	if len(sections) == 1 {
+		patience = keyspacePatience
+	}
+	counts, err := w.srv.countCluster(0, patience)
+	if err != nil && len(sections) == 1 {
+		return err
+	}
+	sections[len(sections)-1].write = func(w *infoWriter) {
+		if err != nil {
+			w.Field("rldb_keyspace_error", storeError(err))
+			return
 		}
+		for number := range uint8(replica.Databases) {
+			w.database(number, counts[replica.Unspread(w.srv.numbering().stored(number))])
+		}
+	}
+	w.reply(out, sections)
+	return nil
+}
+
+// reply writes the reply with some sections.
+func (w infoWriter) reply(out *resp.Writer, sections []infoSection) {
+	w.Report, w.now = infoReports.Get().(*metrics.Report), time.Now()
+	defer infoReports.Put(w.Report)
+	w.Reset()
+	for _, s := range sections {
 		w.Section(s.title)
 		s.write(&w)
 	}
-	if c.W.Proto() == 2 {
-		c.W.Bulk(w.InfoBytes()) // the same without a copy
+	if out.Proto() == 2 {
+		out.Bulk(w.InfoBytes()) // the same without a copy
 		return
 	}
-	c.W.Verbatim("txt", w.Info())
+	out.Verbatim("txt", w.Info())
 }
 
 // humanBytes formats a size as Redis does: 512B, 1.50K, 23.54G.

@@ -245,10 +245,13 @@ func (w *infoWriter) cpu() {
 }
 
 func (w *infoWriter) keyspace() {
-	all := w.database(0, w.mine)
-	for d := uint8(1); d < replica.Databases; d++ {
-		if w.shows(replica.KeyIn(d, nil).Slot) {
-			all += w.database(d, replica.Database(d))
+	var all int64
+	for number := range uint8(replica.Databases) {
+		switch d := w.srv.heldAs(number); {
+		case replica.ByName(d):
+			all += w.database(number, w.srv.countKeys(w.mine.In(d)))
+		case w.shows(replica.KeyIn(d, nil).Slot):
+			all += w.database(number, w.srv.countKeys(replica.Database(d)))
 		}
 	}
 	w.Metric("rldb_keys_expiring", "Keys that have an expiry.", all)
@@ -263,20 +266,17 @@ func (w *infoWriter) shows(slot uint16) bool {
 
 // database writes the line of a database, unless it is empty. It returns the number of its keys that
 // have an expiry.
-func (w *infoWriter) database(d uint8, of *replica.SlotSet) (expiring int64) {
-	store := w.srv.store
-	keys := store.KeysIn(of)
-	if keys == 0 {
+func (w *infoWriter) database(d uint8, c keyCounts) (expiring int64) {
+	if c.keys == 0 {
 		return 0
 	}
-	expiring, sum := store.Expiring(of)
 	var ttl int64
-	if expiring > 0 {
+	if c.expiring > 0 {
 		// The sum is modulo 2^64. The difference is small enough to be correct again.
-		ttl = max(0, (sum-expiring*store.Now(w.now))/expiring)
+		ttl = max(0, (c.sum-c.expiring*w.srv.store.Now(w.now))/c.expiring)
 	}
-	w.Field("db"+strconv.Itoa(int(d)), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, ttl))
-	return expiring
+	w.Field("db"+strconv.Itoa(int(d)), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", c.keys, c.expiring, ttl))
+	return c.expiring
 }
 
 func percent(part, whole int64) string {

@@ -65,7 +65,7 @@ func (m *monitors) feed(c *call) {
 	if c.called != nil {
 		now = c.Wall // before the commands that the script has called
 	}
-	m.push(c.s, [][]byte{monitorLine(now, c.cl.database(), from, c.withoutSecrets())})
+	m.push(c.s, [][]byte{monitorLine(now, uint8(c.cl.selected.Load()), from, c.withoutSecrets())})
 }
 
 // push sends lines about the commands of a client to the monitors.

@@ -53,7 +53,7 @@ func pubsubSubcommands() []row {
 			since: "2.8.0", complexity: "O(N) with N channels.", syntax: "[channel...]",
 			summary: "Returns the number of subscribers of each channel, without those of patterns."},
 		{name: "numpat", arity: 2, flags: base | anywhere,
-			run:   func(c *call) { c.W.Int(int64(c.srv.hub.count(patternTopic))) },
+			run:   func(c *call) { c.W.Int(int64(c.srv.countPatterns())) },
 			since: "2.8.0", complexity: "O(1)", summary: "Returns the number of different patterns with subscribers."},
 		{name: "shardchannels", arity: -2, flags: base, run: listTopics(shardTopic),
 			since: "7.0.0", complexity: "O(N) with N shard channels.",
@@ -74,6 +74,7 @@ func cmdSsubscribe(c *call) {
 }
 
 func (c *call) subscribe(kind topicKind) {
+	defer c.changeTopics()()
 	defer c.cl.topicsChanged()
 	if kind == shardTopic {
 		defer c.checkShards()
@@ -90,6 +91,7 @@ func (c *call) subscribe(kind topicKind) {
 // unsubscribe ends the named subscriptions, or all of a kind. Pending messages are sent before the
 // confirmations.
 func (c *call) unsubscribe(kind topicKind) {
+	defer c.changeTopics()()
 	defer c.cl.topicsChanged()
 	word := [topicKinds]string{"unsubscribe", "punsubscribe", "sunsubscribe"}[kind]
 	names := c.Args[1:]
@@ -160,17 +162,18 @@ func (cl *client) topicsChanged() {
 	cl.weigh()
 }
 
-// cmdPublish replies the number of receivers on this node, as Redis does in a cluster. It does not
-// wait for other members.
-func cmdPublish(c *call) {
-	if c.srv.reservesChannel(c.Args[1]) {
-		c.Fail(errSentinelChannel)
+// cmdPublish replies the number of receivers on this node, as Redis does in a cluster, and does not wait for other
+// members. With forward all it counts theirs too: see pubsub_members.go.
+func cmdPublish(c *call) { c.publish(channelTopic) }
+
+func cmdSpublish(c *call) { c.publish(shardTopic) }
+
+func (c *call) publish(kind topicKind) {
+	if refusal := c.srv.publicationRefusal(kind, c.Args[1], c.Args[2]); refusal != "" {
+		c.Fail(refusal)
 		return
 	}
-	if c.srv.cluster != nil {
-		c.srv.cluster.Publish(c.Args[1], c.Args[2])
-	}
-	c.W.Int(int64(c.srv.hub.publish(channelTopic, c.Args[1], c.Args[2], c.s)))
+	c.W.Int(int64(c.srv.publish(kind, c.Args[1], c.Args[2], c.s, c)))
 }
 
 // Deliver sends a message that was published on another member to this node's subscribers. It may
@@ -182,14 +185,10 @@ func (s *Server) Deliver(channel, message []byte) {
 	s.hub.publish(channelTopic, channel, message, nil)
 }
 
-func cmdSpublish(c *call) {
-	c.W.Int(int64(c.srv.hub.publish(shardTopic, c.Args[1], c.Args[2], c.s)))
-}
-
 // listTopics returns the handler of PUBSUB CHANNELS or SHARDCHANNELS.
 func listTopics(kind topicKind) handler {
 	return upTo(3, func(c *call) {
-		c.reply(matching(c.srv.hub.names(kind), c.OptionalArg(2)))
+		c.reply(matching(c.srv.topicNames(kind), c.OptionalArg(2)))
 	})
 }
 
@@ -199,7 +198,7 @@ func countTopics(kind topicKind) handler {
 		c.W.Array(2 * len(c.Args[2:]))
 		for _, name := range c.Args[2:] {
 			c.W.Bulk(name)
-			c.W.Int(int64(c.srv.hub.listeners(kind, name)))
+			c.W.Int(int64(c.srv.listeners(kind, name)))
 		}
 	}
 }
@@ -207,7 +206,7 @@ func countTopics(kind topicKind) handler {
 // Only the primary of a shard channel's slot distributes the messages on the channel. So when a
 // node stops being the primary of a slot, for whatever reason, it ends the subscriptions to the
 // channels of that slot and notifies the clients, as Redis does. The clients should subscribe again
-// at the new primary.
+// at the new primary. With forward all, any node serves any shard channel.
 
 // dropShardTopics ends the subscriptions to shard channels whose slots this node no longer serves
 // by the new view. It does so in the turn of each client. A client that subscribes meanwhile with
@@ -231,6 +230,9 @@ func (c *call) checkShards() {
 // by the newest view. It notifies the client in the order of the slots, and of the names within a
 // slot, as Redis does.
 func (s *Server) leaveShards(cl *client) {
+	if s.mirrorsTopics() {
+		return
+	}
 	v := s.topology.Load()
 	type channel struct {
 		slot uint16

@@ -46,7 +46,7 @@ func needOf(r *row, args [][]byte) *need {
 		n.Channels, n.Patterns = args[1:], r.full == "psubscribe"
 	}
 	if r.keyed() {
-		n.pos = r.places(args, n.pos[:0], 0).pos
+		n.pos = r.places(args, n.pos[:0], 0, 0).pos
 		for i, at := range n.pos {
 			n.Keys = append(n.Keys, acl.Key{Name: args[at], Access: r.accessTo(i, args)})
 		}

@@ -25,6 +25,7 @@ func (c *call) route() string {
 	r := c.row
 	switch {
 	case c.Database != 0 && r.access != notKey: // all its keys are in one slot, and are forwarded
+	case r.access == notKey && c.srv.mirrorsTopics():
 	case r.oneKey():
 		if c.key.Name == nil {
 			c.key = replica.KeyOf(c.Args[r.first])
@@ -33,7 +34,7 @@ func (c *call) route() string {
 	case r.first != 0 || r.keys != nil: // includes shard channels
 		slot, n, same := c.slotOf(r, c.Args, 0, 0)
 		switch {
-		case !same:
+		case !same && (!r.onValues() || !c.srv.Settings().ForwardAll):
 			return errCrossSlot
 		case n > 0:
 			return c.routeSlot(slot)
@@ -73,11 +74,14 @@ func (c *call) slotOf(r *row, args [][]byte, slot uint16, n int) (_ uint16, _ in
 // routeExec checks all queued commands and watched keys of a transaction, because the view may have
 // changed since they were queued.
 func (c *call) routeExec() string {
+	if c.srv.Settings().ForwardAll {
+		return ""
+	}
 	var slot uint16
 	n, same, database := 0, true, c.Database
 	for i := range c.cl.queue {
 		q := &c.cl.queue[i]
-		database = c.srv.selects(q, database)
+		database = c.selects(q, database)
 		if database == 0 && (q.row.first != 0 || q.row.keys != nil) {
 			slot, n, same = c.slotOf(q.row, q.args, slot, n)
 			if !same {

@@ -1,6 +1,9 @@
 package command
 
-import "github.com/rldb/rldb/command/internal/datatype"
+import (
+	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/engine"
+)
 
 // flag is a property of a command.
 type flag = datatype.Flag
@@ -56,6 +59,8 @@ const (
 	wholeRecord
 	// inSeries: may be in a series, if its words allow that.
 	inSeries
+	// usesShared: needs what the members share with forward all.
+	usesShared
 )
 
 // flagNames are the flags in COMMAND INFO, in its order.
@@ -99,8 +104,11 @@ type row struct {
 	// grows returns the minimum length of the value that a command with these words makes, if that
 	// can be much longer than the words. nil: it never is.
 	grows func(args [][]byte) int64
-	spec  *datatype.Row // of a command on values, or nil
-	run   handler
+	// anchors returns keys that the transaction gets although the words name none, so that a cluster knows its slots. It
+	// may be nil. A command that has it finds its keys while it runs.
+	anchors func(args [][]byte, n numbering) []engine.Key
+	spec    *datatype.Row // of a command on values, or nil
+	run     handler
 	// after runs in the session's turn after run, which ran while the keys were locked and must not
 	// touch the client.
 	after handler
@@ -120,6 +128,7 @@ type row struct {
 	accesses [][]string // the words of each part of access
 	parent   *row
 	table    *table // the subcommands
+	withAll  *row   // replaces the row with forward all; may be nil
 }
 
 // has reports whether the row has all of the given flags.

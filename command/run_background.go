@@ -76,9 +76,12 @@ func (s *Server) Wait() {
 	s.background.ended.Store(true)
 	s.background.mu.Unlock()
 	s.changes.halt()
+	s.one.halt()
 	s.evictor.close()
 	s.starting.end()
 	s.seeking.end()
+	s.swapping.end()
+	s.comparison.first.end()
 	s.waits.stopPolling()
 	s.background.wg.Wait()
 	s.inFlight.Wait()
@@ -97,7 +100,14 @@ func (s *Server) large() bool { return s.store.Keys() > manyKeys }
 //
 // job writes the reply to w, or returns an error for the reply. With wait = true, its changes must
 // be committed when it returns.
-func (c *call) runJob(small bool, job job) {
+func (c *call) runJob(small bool, job job) { c.runJobBy(c.srv.background.start, small, job) }
+
+// runWaiting is runJob for a job that mostly waits, such as for other members. It gets a goroutine of its own, so that
+// it delays no other job.
+func (c *call) runWaiting(job job) { c.runJobBy(c.srv.background.wg.Go, false, job) }
+
+// runJobBy is runJob with the function that starts the job in the background.
+func (c *call) runJobBy(start func(func()), small bool, job job) {
 	if c.InScript || c.forwarded != nil { // it runs in the background itself
 		if err := job(c.W, true); err != nil {
 			c.FailInstead(0, storeError(err))
@@ -117,14 +127,14 @@ func (c *call) runJob(small bool, job job) {
 		c.W.Truncate(mark)
 	}
 	if c.exec != nil {
-		c.exec.runInBackground(job)
+		c.exec.runInBackground(start, job)
 		return
 	}
 	later := c.s.Later(true)
 	srv := c.srv
 	name := c.row.full
 	tls := c.s.TLS()
-	srv.background.start(func() {
+	start(func() {
 		defer later.Done()
 		w := later.Writer()
 		if err := srv.guarded(name, func() error { return job(w, true) }); err != nil {

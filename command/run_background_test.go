@@ -43,7 +43,7 @@ func TestBackgroundIsBounded(t *testing.T) {
 }
 
 func TestWaitDropsTheQueue(t *testing.T) {
-	var s Server
+	s := Server{one: oneServer{stop: func() {}}}
 	release, ran := make(chan struct{}), 0
 	var mu sync.Mutex
 	for range 3 * s.background.limit() {

@@ -57,6 +57,9 @@ func (w *worker) gatherMultiSlot(c *call) {
 	if c.view != nil && !w.srv.Settings().Forward && c.cl.nudging.settled != c.view.mapped+1 { // a command may have to be redirected
 		return
 	}
+	if b.multiSlot == plainWrite && c.keepsOrder() && !w.inBulkLoad(c) {
+		return
+	}
 	most, size := min(coordinator.MaxParts, maxReplyBytes/f.expectedReply()), 0
 	for i := a.next - 1; i < len(a.hints) && len(b.commands) < most; i++ {
 		h := &a.hints[i]
@@ -128,7 +131,10 @@ type parts struct {
 }
 
 // Part implements coordinator.Parts.
-func (x *started) Part(i int) *coordinator.Call {
+func (x *started) Part(i int) *coordinator.Call { return &x.newPart(i).request }
+
+// newPart returns command i of a batch as a command of its own, which must be started next.
+func (x *started) newPart(i int) *started {
 	b, p := x.batch, &started{txn: new(replica.Txn), parent: x, index: i}
 	c := &p.call
 	x.parts.mu.Lock()
@@ -140,7 +146,7 @@ func (x *started) Part(i int) *coordinator.Call {
 	c.Keys, c.pos, c.key.Name = p.few.keys[:0], nil, nil
 	c.batch = nil
 	c.Txn = p.txn
-	c.Opened, c.Failed = nil, false
+	c.Opened, c.Failed, c.sighting = nil, false, 0
 	c.collectEvents(nil)
 	from, written := &x.request, x.request.Written
 	if len(x.entries) == 0 {
@@ -161,7 +167,9 @@ func (x *started) Part(i int) *coordinator.Call {
 	if from.Overwrite && !x.call.Failed { // an overwrite that only sends the record again does not decide
 		c.W.Raw(x.call.W.Bytes()[b.startOf(i):cmd.end])
 	}
-	return &p.request
+	p.read.counted = x.read.counted
+	p.count()
+	return p
 }
 
 func (x *parts) add(p *started) {
@@ -171,6 +179,19 @@ func (x *parts) add(p *started) {
 	x.all = append(x.all, p)
 }
 
+// endParts takes the results of the parts, if there are any. It needs the session's turn.
+func (x *started) endParts() {
+	if x.parts.all == nil {
+		return
+	}
+	if 4*len(x.parts.all) > x.Len() && x.read.reruns == 0 {
+		x.call.cl.inflight.unbatched = unbatchedCommands
+	}
+	x.takeParts()
+}
+
+func byIndex(p, q *started) int { return p.index - q.index }
+
 // takeParts replaces the replies of the commands that have become parts. It needs the session's turn.
 func (x *started) takeParts() {
 	c, b, parts := &x.call, x.batch, x.parts.all
@@ -178,10 +199,8 @@ func (x *started) takeParts() {
 		b.fail(c.W)
 		c.Failed = false
 	}
-	if 4*len(parts) > len(b.commands) {
-		c.cl.inflight.unbatched = unbatchedCommands
-	}
-	slices.SortFunc(parts, func(p, q *started) int { return p.index - q.index })
+	x.parts.all = nil
+	slices.SortFunc(parts, byIndex)
 	replies, from := slices.Clone(c.W.Bytes()), 0
 	c.W.Truncate(0)
 	for i := range b.commands {

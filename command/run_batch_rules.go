@@ -120,7 +120,7 @@ func (w *worker) fitsInSeries(c *call, i int, begins bool) bool {
 		return false
 	case begins:
 		return true
-	case r.isScript() && !w.series.isAlone(&c.cl.inflight):
+	case r.isScript() && (!w.series.isAlone(&c.cl.inflight) || w.srv.needsMembers(r, args)):
 		return false
 	}
 	set := w.srv.Settings()

@@ -8,7 +8,8 @@ import (
 
 // A series is consecutive exact commands of a pipeline, in slots that this node leads: reads, writes and scripts. They run
 // in the session's turn, as on a standalone node, and only their replies wait for the other owners. So no command waits for
-// the round trip of an earlier one. Neighbours with the same key are one transaction.
+// the round trip of an earlier one. Neighbours with the same key are one transaction. A connection that keeps its order has a
+// series with writes in only one slot: see run_order.go.
 //
 // The series ends before the first command that cannot run at once, as when its key is not logged. If the leader is deposed,
 // the commands without an effect become parts, which the log runs again in their order.
@@ -60,6 +61,9 @@ func (w *worker) runSeries(c *call) bool {
 	x.parts.mu.Lock()
 	x.later, x.call.W = later, later.Writer()
 	x.parts.mu.Unlock()
+	if x.read.counted {
+		c.cl.inflight.enterSeries(x)
+	}
 	c.s.Skip(n - 1)
 	c.pending, a.next = true, first+n
 	c.cl.last.Store(a.hints[a.next-1].row)
@@ -95,6 +99,10 @@ func (w *worker) newSeries(c *call) *started {
 	x.request.Written = c.cl.writes()
 	x.request.Anywhere = w.srv.Settings().Forward || c.Database != 0
 	x.parts.open.Store(1)
+	if c.keepsOrder() {
+		x.read.begin(c)
+		x.count()
+	}
 	return x
 }
 
@@ -148,7 +156,7 @@ func (w *worker) claimInSeries(from *call, runner seriesRunner, i int, begins bo
 		c.Keys = append(c.Keys[:0], 0)
 	} else {
 		c.Txn.Reset(w.srv.store, mode, c.Now, s)
-		c.pos, c.Keys = c.row.addKeys(c.Txn, c.Database, c.Args, c.pos[:0], c.Keys[:0])
+		c.pos, c.Keys = c.row.addKeys(c, c.Database, c.Args, c.pos[:0], c.Keys[:0])
 	}
 	if c.row.has(partial) {
 		c.Txn.UseParts()
@@ -159,21 +167,16 @@ func (w *worker) claimInSeries(from *call, runner seriesRunner, i int, begins bo
 		w.lap()
 		c.Wall = w.now() // the seed of its random numbers
 	}
-	return c.mayRunHere(runner) && f.hasRoomFor(c.Txn)
+	return c.mayRunHere(runner) && f.admitsToSeries(c) && f.hasRoomFor(c.Txn)
 }
 
 // mayRunHere reports whether the keys of the call's transaction are in one slot, which this node leads and advertises.
 func (c *call) mayRunHere(runner seriesRunner) bool {
 	t := c.Txn
-	if t.Len() == 0 {
+	if t.Len() == 0 || !t.InOneSlot() {
 		return false
 	}
 	slot := t.KeyAt(0).Slot
-	for i := 1; i < t.Len(); i++ {
-		if t.KeyAt(i).Slot != slot {
-			return false
-		}
-	}
 	return runner.Leads(slot) && (c.view == nil || c.view.advertised(slot))
 }
 
@@ -316,6 +319,9 @@ func (w *worker) noteInSeries(x *started) {
 	s, t := &w.series, w.txn
 	f := &s.call.cl.inflight
 	f.kind = writing
+	if x.read.counted {
+		f.addToSeries(&s.call)
+	}
 	for i := range t.Len() {
 		hash, _ := t.HashAt(i)
 		f.keys = append(f.keys, pendingKey{hash: hash, kind: writing, multiSlot: exactWrite, of: x})

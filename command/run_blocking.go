@@ -99,6 +99,9 @@ func (w *worker) block(c *call, later *resp.Later) {
 		w.dependsOn(x.cl, x.again.upTo, true)
 		return true
 	})
+	if w.srv.coordinator != nil && x.again.spansSlots() { // no leader of these slots has noted this node
+		w.srv.waits.miss(x)
+	}
 	missed := w.srv.waits.block(x, later, x.again.Timeout)
 	if len(missed) > 0 {
 		k := w.srv.newWaker(nil)

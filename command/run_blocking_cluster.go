@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/engine"
+	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/ring"
 )
@@ -62,6 +63,7 @@ func (w *waits) unwatch(places []place, node ring.ID) (watched []place) {
 func (w *waits) miss(x *waiting) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	x.again.missed = x.again.missed[:0]
 	for _, t := range x.again.in {
 		x.again.missed = append(x.again.missed, t.q.at)
 	}
@@ -69,8 +71,11 @@ func (w *waits) miss(x *waiting) {
 
 // Wake runs the commands of the clients that wait for a key, because its leader has elements.
 func (s *Server) Wake(database uint8, name []byte) {
-	s.wakeAt(s.waits.placesAt([]engine.Key{{Space: database, Name: name}}), nil)
+	s.WakeAll([]engine.Key{{Space: database, Name: name}})
 }
+
+// WakeAll is Wake for several keys.
+func (s *Server) WakeAll(keys []engine.Key) { s.wakeAt(s.waits.placesAt(keys), nil) }
 
 // poll runs the commands of blocked clients again.
 func (s *Server) poll() {
@@ -161,7 +166,7 @@ func (w *waits) stopPolling() {
 // startInCluster starts the command of the waker's client.
 func (k *waker) startInCluster() {
 	c := &k.call
-	c.inCluster(&k.request, k, k, c.row.flags)
+	c.inCluster(&k.request, k, k, c.row.flags|blocking)
 	k.srv.inFlight.Add(1)
 	k.srv.coordinator.Start(&k.request)
 }
@@ -184,11 +189,14 @@ func (k *waker) ranInCluster() {
 	w, err := &k.srv.waits, k.txn.Err()
 	if err != nil {
 		text := k.srv.unmet(err, &k.txn, k.call.s.TLS())
-		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN")
+		passes := strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "TRYAGAIN") && text != coordinator.ErrSpread.Text
 		k.Idle, k.late, k.unsure = passes, false, true
 		if passes {
 			k.tried = len(k.line) // the others would fail too. The next poll tries again
 		}
+	}
+	if !k.txn.InOneSlot() {
+		k.ranWhole()
 	}
 	if !k.Idle && !k.late {
 		k.won = w.take(k.x.waiting)

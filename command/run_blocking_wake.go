@@ -40,6 +40,7 @@ type waker struct {
 
 	request coordinator.Call // in a cluster
 	unsure  bool             // the leader may not wake this node when elements arrive
+	probing bool             // the call is a probe, and not the client's command
 
 	datatype.Woken
 	events events
@@ -155,7 +156,7 @@ func (w *waits) placesIn(databases ...uint8) (places []place) {
 // run runs commands until nothing is left to do, or until one has to wait for a disk.
 func (k *waker) run() {
 	for k.next() {
-		k.prepare()
+		k.prepare(true)
 		if k.srv.coordinator != nil {
 			k.startInCluster()
 			return
@@ -246,8 +247,8 @@ func (k *waker) follow(x *waiter) {
 	}
 }
 
-// prepare makes the command's call and transaction.
-func (k *waker) prepare() {
+// prepare makes the command's call and transaction. mayProbe is false if a probe has just found elements.
+func (k *waker) prepare(mayProbe bool) {
 	a, c := k.x.again, &k.call
 	if k.out == nil || k.out.Proto() != a.proto || cap(k.out.Bytes()) > keepArgs {
 		k.out = resp.NewWriter(a.proto, nil)
@@ -271,6 +272,14 @@ func (k *waker) prepare() {
 		if k.Key < 0 && string(key.Name) == k.at.name {
 			k.Key = i
 		}
+	}
+	k.probing = false
+	if k.srv.coordinator != nil {
+		c.narrow(k)
+		k.probing = mayProbe && !k.txn.InOneSlot()
+	}
+	if k.probing {
+		k.probe()
 	}
 	c.own(c.touches(c.row))
 	if c.tracks {
@@ -331,6 +340,9 @@ func (c *call) decideWoken(t *replica.Txn) {
 // Done implements replica.Step.
 func (k *waker) Done(*replica.Txn) {
 	defer k.srv.inFlight.Done()
+	if k.probed() {
+		return
+	}
 	if k.srv.coordinator != nil {
 		k.ranInCluster()
 	}

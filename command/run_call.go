@@ -40,9 +40,12 @@ type call struct {
 	missed    []place    // what it has missed by waits of runs that do not count
 	forwarded *forwarded // nil unless another node has forwarded the command
 
+	sighting replica.Sighting // what a read has found in a cluster, if anybody asks
+
 	hits, misses int32 // keys that a readonly command found and did not find
 
-	called *called // by the script that the command runs; nil if it runs none
+	called    *called // by the script that the command runs; nil if it runs none
+	scriptEnd error   // by which SCRIPT KILL or its time limit has ended the script, which must not run again; may be nil
 }
 
 // runHandler runs the handler of a command on keys, while they are locked.

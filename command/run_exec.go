@@ -114,6 +114,7 @@ func (x *exec) run() {
 	}
 	x.call.srv.wakeAt(x.added, nil)
 	x.added = nil
+	x.awaitReceipts()
 }
 
 // inTurn reports whether a queued command may run while keys are locked.
@@ -191,10 +192,10 @@ func (x *exec) claim(segment []queued) {
 				q.database = database
 			}
 			database = q.database
-			x.call.pos, keys = q.row.addKeys(t, database, q.args, x.call.pos[:0], nil)
+			x.call.pos, keys = q.row.addKeys(&x.call, database, q.args, x.call.pos[:0], nil)
 			x.call.anchor(q.row.flags, database)
 		} else {
-			database = x.call.srv.selects(q, database)
+			database = x.call.selects(q, database)
 		}
 		x.keys = append(x.keys, keys)
 		if x.call.tracks {
@@ -381,7 +382,7 @@ func (x *exec) resume() bool {
 
 // runInBackground runs the job of a queued command in the background. Its reply follows the replies
 // so far.
-func (x *exec) runInBackground(job job) {
+func (x *exec) runInBackground(start func(func()), job job) {
 	c, began, mark := &x.call, time.Now(), 0
 	var err error
 	x.suspend(func() {
@@ -391,7 +392,7 @@ func (x *exec) runInBackground(job job) {
 		c.wk.executed(c, time.Since(began), mark)
 	})
 	mark = c.W.Len()
-	c.srv.background.start(func() {
+	start(func() {
 		defer x.later.Done()
 		err = c.srv.guarded(c.row.full, func() error { return job(c.W, true) })
 	})

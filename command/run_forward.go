@@ -30,7 +30,7 @@ const (
 // request begins a request with what the other node must know of the client.
 func (c *call) request(msg *message, kind int, database uint8) *message {
 	msg.reset()
-	msg.put(kind, c.W.Proto(), int(database), bit(c.cl.marked(markNoTouch)))
+	msg.put(kind, c.W.Proto(), selection(database, c.cl.numbering()), bit(c.cl.marked(markNoTouch)))
 	msg.putWord([]byte(c.cl.account.Load().Name))
 	return msg
 }
@@ -63,6 +63,7 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 	x.Quorum = c.cl.quorum
 	c.describe(x, has)
 	x.Anywhere = c.srv.Settings().Forward || c.Txn.Len() > 0 && c.Txn.KeyAt(0).Space != 0
+	x.AnySlots = c.srv.Settings().ForwardAll || c.forwarded != nil // the client's own node has decided
 	if c.Txn.Writes() {
 		x.Written = c.cl.writes()
 	}
@@ -109,6 +110,7 @@ func (x *started) Ran(result [][]byte) error {
 	c, msg := &x.call, decodeMessage(result)
 	c.unwait()
 	f, waits := c.takeResult(&msg)
+	x.found()
 	if err := msg.end(); err != nil || !waits {
 		return err
 	}
@@ -128,8 +130,12 @@ func (c *call) takeResult(msg *message) (f datatype.WaitFor, waits bool) {
 	c.Failed = msg.flag()
 	c.hits = int32(msg.number())
 	c.misses = int32(msg.number())
-	c.versions = c.versions[:0]
+	c.versions, c.sighting = c.versions[:0], 0
 	for i := range msg.upTo(len(c.Keys)) {
+		if c.row.has(readonly) {
+			c.sighting = replica.Sighting(msg.number())
+			continue
+		}
 		k := c.Txn.KeyAt(c.Keys[i])
 		c.versions = append(c.versions, watch{watchedKey{k.Space, string(k.Name)}, msg.number()})
 	}

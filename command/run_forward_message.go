@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/replica"
 )
 
 // message is a request or a result. It has numbers and words, and both are read in the order in which they were written.
@@ -110,4 +112,15 @@ func (msg *message) end() error {
 		return errMessage
 	}
 	return nil
+}
+
+// forSender converts the error of a forwarded transaction to the one that its sender gets.
+func forSender(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case err == coordinator.ErrElsewhere, errors.Is(err, coordinator.ErrMoved), errors.Is(err, replica.ErrSealed):
+		return coordinator.ErrElsewhere
+	}
+	return &coordinator.Error{Text: storeError(err)}
 }

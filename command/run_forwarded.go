@@ -1,7 +1,7 @@
 package command
 
 import (
-	"errors"
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -29,8 +29,9 @@ type forwarded struct {
 	done    func(result [][]byte, pos engine.Position, err error)
 
 	woken     datatype.Woken
-	waits     *datatype.WaitFor // the command has found nothing
-	libraries []*library        // that differ from this node's
+	waits     *datatype.WaitFor  // the command has found nothing
+	libraries []*library         // that differ from this node's
+	scripts   map[string]*script // that this node lacks, by their SHA-1
 
 	memory forwardedMemory
 }
@@ -63,6 +64,9 @@ func (x *forwarded) free() {
 
 // Serve starts a command that another node has forwarded: see exact.Options.Serve.
 func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result [][]byte, pos engine.Position, err error)) {
+	if s.serveMark(b, request, done) {
+		return
+	}
 	x, err := s.newForwarded(request)
 	if err != nil {
 		done(nil, 0, err)
@@ -79,6 +83,9 @@ func (s *Server) Serve(b *coordinator.Batch, request [][]byte, done func(result 
 		has = x.exec.flags()
 	case forDatabase:
 		s.claimDatabase(c.Txn, c.row, c.Database, x)
+	case forWoken:
+		has |= blocking // a probe, too, must run in the log
+		fallthrough
 	default:
 		c.claim()
 	}
@@ -132,9 +139,11 @@ func (s *Server) newForwarded(request [][]byte) (*forwarded, error) {
 		s:    cl.s, cl: cl, srv: s, view: s.topology.Load(), pos: m.pos, forwarded: x,
 	}
 	c.W = resp.NewWriter(max(msg.upTo(3), 2), m.reply)
-	c.Database = uint8(msg.upTo(replica.Databases - 1))
+	database, numbers := msg.selection()
+	c.Database = database
 	c.Now = s.store.Now(c.Wall)
-	cl.selected.Store(uint32(c.Database))
+	cl.renumber(numbers)
+	cl.use(database)
 	cl.mark(markNoTouch, msg.flag())
 	account := s.users.Get(string(msg.word()))
 	if account == nil {
@@ -189,11 +198,12 @@ func (x *forwarded) readCommand(msg *message) (*row, [][]byte) {
 		msg.bad = true
 		return srv.table.all["ping"], ping
 	}
+	r = cmp.Or(r.withAll, r)
 	switch all := &srv.admin.scripts; {
 	case len(text) == 0:
 	case r.full == "evalsha", r.full == "evalsha_ro":
 		if all.find(args[1]) == nil {
-			_, _ = all.learn(text, shaOf(text))
+			x.borrowScript(text)
 		}
 	case r.full == "fcall", r.full == "fcall_ro":
 		if own := all.libraries.find(args[1]); own == nil || own.text != string(text) {
@@ -211,11 +221,11 @@ func (x *forwarded) readExec(msg *message) {
 	e.call.InExec, e.call.exec, e.call.row = true, e, x.call.srv.table.all["exec"]
 	e.begun, e.further, e.watched = msg.flag(), msg.upTo(math.MaxInt32), map[watchedKey]uint64{}
 	for range msg.upTo(len(msg.words)) {
-		database, version := uint8(msg.upTo(replica.Databases-1)), msg.number()
+		database, version := msg.database(), msg.number()
 		e.watched[watchedKey{database, string(msg.word())}] = version
 	}
 	for range msg.upTo(len(msg.words)) {
-		q := queued{database: uint8(msg.upTo(replica.Databases - 1))}
+		q := queued{database: msg.database()}
 		q.row, q.args = x.readCommand(msg)
 		e.segment = append(e.segment, q)
 	}
@@ -228,6 +238,9 @@ func (x *forwarded) Decide(t *replica.Txn) {
 	switch x.kind {
 	case forOne, forBatch:
 		c.decideAlone(t)
+		if c.row.has(readonly) && len(c.Keys) > 0 {
+			c.sighting = t.Sighting()
+		}
 	case forExec:
 		x.exec.Decide(t)
 	case forWoken:
@@ -241,7 +254,7 @@ func (x *forwarded) Decide(t *replica.Txn) {
 			}
 		}
 	}
-	if f := x.waits; f != nil {
+	if f := x.waits; f != nil && t.InOneSlot() { // otherwise the client looks at each slot
 		for _, k := range c.Keys {
 			key := t.KeyAt(k)
 			c.srv.waits.watch(placeAt(&key, f.Kind), x.from)
@@ -265,10 +278,8 @@ func (x *forwarded) Done(t *replica.Txn) {
 	c.sendEvents(t)
 	t.Trim()
 	switch err := t.Err(); {
-	case err == coordinator.ErrElsewhere, errors.Is(err, coordinator.ErrMoved), errors.Is(err, replica.ErrSealed):
-		x.done(nil, 0, coordinator.ErrElsewhere)
 	case err != nil:
-		x.done(nil, 0, &coordinator.Error{Text: storeError(err)})
+		x.done(nil, 0, forSender(err))
 	case x.kind == forDatabase:
 		if !srv.background.spawn(func() { x.done(x.runOnDatabase(), pos, nil) }) {
 			x.done(nil, 0, coordinator.ErrElsewhere)
@@ -311,7 +322,10 @@ func (x *forwarded) result(added []place) [][]byte {
 		return msg.encode()
 	}
 	c.srv.calledElsewhere(c.called)
-	msg.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions))
+	msg.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions)+bit(c.sighting != 0))
+	if c.sighting != 0 { // in the place of a version, which reads do not have
+		msg.putNumber(uint64(c.sighting))
+	}
 	for _, v := range c.versions {
 		msg.putNumber(v.version)
 	}

@@ -21,7 +21,7 @@ func (s *Server) overlapOf(r *row) overlapKind {
 	switch {
 	case !r.onValues() || r.after != nil || r.has(blocking):
 		return noOverlap
-	case s.coordinator != nil && (r.isScript() || r.spec != nil && r.spec.Patterns): // it may use keys that it does not name
+	case r.isScript() || r.anchors != nil || r.spec != nil && r.spec.Patterns: // it may use keys that it does not name
 		return noOverlap
 	case r.has(readonly):
 		return reading
@@ -34,19 +34,20 @@ func (s *Server) overlapOf(r *row) overlapKind {
 // inflight are the commands of a client that are still running while the session executes further
 // ones. Only the session's turn may use them.
 //
-// On a standalone node, commands take effect in the order in which the client sent them. Only reads
-// of different keys may overlap freely, because their order is invisible. So a read waits for a
-// read of the same key. Other commands wait for all running commands of a different kind. Writes
+// On a standalone node, commands take effect in the order in which the client sent them. Reads
+// of different keys overlap, and order checks them. A read waits for a read of the same key
+// that needs the disk. Other commands wait for all running commands of a different kind. Writes
 // overlap only if the store executes them in order, even those of one key. No command overlaps with
 // one that makes a large value from small arguments.
 //
-// In a cluster, only the order for each key is kept, as between the nodes. Reads and writes of
+// In a cluster, inflight keeps the order for each key, and order keeps the rest where that is promised. Reads and writes of
 // different keys may overlap. So may writes of one key, which the coordinator executes in order.
 // The exception is a write that reads the key and follows one that does not. A command with a single
 // key need not stall the session while it waits: see toFollow.
 type inflight struct {
 	kind      overlapKind // of all of them, on a standalone node
 	keys      []pendingKey
+	order     order
 	reply     int    // size of the largest recent reply
 	unbatched int    // commands that must not begin a multi-slot batch
 	noSeries  int    // commands that must not begin a series
@@ -95,12 +96,31 @@ func (f *inflight) mustDrain(kind overlapKind, mixed bool) bool {
 	return f.inRound || len(f.keys) > 0 && kind != f.kind && (!mixed || kind == noOverlap)
 }
 
+// turnOnKeys returns the turn of a call by the running commands on its own keys. If the verdict is Stall, the session must wait
+// instead.
+func (f *inflight) turnOnKeys(c *call) (turn, resp.Verdict) {
+	if len(f.keys) == 0 {
+		return turn{}, resp.Done
+	}
+	kind, overwrite := c.srv.overlapOf(c.row), c.srv.overwrites(c.row, c.Args)
+	hash, blocked := f.blockingKey(c.Txn, kind, overwrite)
+	if !blocked {
+		return turn{}, resp.Done
+	}
+	var before *pendingKey
+	if c.Txn.Len() == 1 {
+		before = f.toFollow(hash, kind, overwrite)
+	}
+	if before == nil || before.kind == writing && c.tracks { // that write would end the tracking of the key
+		f.avoidBatch(hash, kind)
+		return turn{}, f.wait(hash)
+	}
+	return turn{before: before.of, reuses: before.kind == reading && kind == reading}, resp.Done
+}
+
 // blockingKey reports whether a command must wait for a running command on one of its keys, and
 // returns the hash of that key.
 func (f *inflight) blockingKey(t *replica.Txn, kind overlapKind, overwrite bool) (hash uint64, yes bool) {
-	if len(f.keys) == 0 {
-		return 0, false
-	}
 	var running hashFilter
 	if t.Len() > 1 {
 		for i := range f.keys {
@@ -191,6 +211,9 @@ func (cl *client) admit(x *started, follows bool) bool {
 		(len(f.keys)+n)*f.expectedReply() > maxReplyBytes && !c.row.isOverwrite(c.Args) {
 		return false
 	}
+	if x.split != nil && kind == writing { // its rounds need the session to the end
+		return false
+	}
 	f.kind = kind
 	a := pendingKey{kind: kind, overwrite: c.srv.overwrites(c.row, c.Args), follows: follows, of: x}
 	if c.srv.coordinator != nil && n == 1 {
@@ -207,10 +230,20 @@ func (cl *client) admit(x *started, follows bool) bool {
 	return true
 }
 
+// release lets later commands use the keys of a running command.
+func (f *inflight) release(x *started) {
+	for i := len(f.keys) - 1; i >= 0 && f.keys[i].of == x; i-- {
+		f.keys[i].hash = 0
+	}
+}
+
 // complete removes a command that has completed with a reply of a size. x is nil for a batch entry.
 func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
 	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
+	if f.order.last == x {
+		f.order.last = nil
+	}
 	f.replied(size)
 	if f.queued && (len(f.keys) == 0 || f.waitFor != 0 && !f.conflicts(f.waitFor, noOverlap, false)) {
 		f.queued = false

@@ -24,7 +24,8 @@ import (
 // before it begins: see habit.
 //
 // If a script uses a key that it has not declared, the transaction gets that too (replica.Txn.More). In a
-// cluster the key must be in the slot of the others. There a script that has left keeps the slot to itself.
+// cluster the key must be in the slot of the others, or with forward all the script starts again at the sequencer. There
+// a script that has left keeps its slots to itself.
 
 const (
 	quickTime = 200 * time.Microsecond
@@ -79,6 +80,10 @@ func (c *call) runScript(s *script, n int) {
 		c.Fail(why)
 		return
 	}
+	if c.scriptEnd != nil { // its transaction runs again
+		c.finishScript(s, c.scriptEnd, c.W.Len())
+		return
+	}
 	if c.MayLeave() && s.habit.leavesAtOnce(c.Txn) {
 		return
 	}
@@ -100,6 +105,9 @@ func (c *call) runScript(s *script, n int) {
 	x.shared.Reset()
 	if len(x.messages) > 0 && !ended && err != errAgain && err != errChangesLost {
 		x.publish()
+	}
+	if errors.Is(err, lua.ErrKilled) || errors.Is(err, errOvertime) && c.Txn.Logged() {
+		c.scriptEnd = err
 	}
 	c.finishScript(s, err, mark)
 	x.clean()
@@ -241,7 +249,7 @@ func inTransaction(run handler) handler {
 			c.wk.tried(c, c.from)
 		} else {
 			c.W.Truncate(c.from)
-			c.wk.start(c, nil)
+			c.wk.start(c, turn{})
 		}
 	}
 }

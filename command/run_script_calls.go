@@ -25,6 +25,7 @@ func (x *interpreter) Call(proto int, words [][]byte) (reply []byte, err error) 
 		x.note(r, 0, true)
 		return w.Bytes(), nil
 	}
+	r = c.srv.rowToRun(r)
 	c.row = r
 	timing := x.recent.begin(r)
 	if r.has(write) {
@@ -107,7 +108,7 @@ func (x *interpreter) refusal(r *row, known bool) string {
 // declared.
 func (x *interpreter) addKeys() error {
 	c := &x.call
-	at := c.row.places(c.Args, c.pos, c.Database)
+	at := c.row.places(c.Args, c.pos, c.Database, c.cl.numbering())
 	c.pos = at.pos
 	tracks := c.tracks && c.row.has(readonly)
 	if tracks && !x.tracked { // as in Redis 7.0, the declared keys count as read
@@ -115,6 +116,9 @@ func (x *interpreter) addKeys() error {
 		for _, i := range x.outer.Keys {
 			c.remember(c.Txn.KeyAt(i))
 		}
+	}
+	if len(at.pos) > 1 && c.Txn.InDraft() {
+		c.Txn.Expect(at.keys(c.Args))
 	}
 	for i := range at.pos {
 		if key := c.Txn.Named(at.database(i), c.Args[at.pos[i]]); key >= 0 && !tracks && !c.Txn.Replicated() {
@@ -126,7 +130,10 @@ func (x *interpreter) addKeys() error {
 			c.remember(k)
 		}
 		switch t := c.Txn; {
-		case c.srv.coordinator == nil:
+		case c.srv.coordinator == nil, t.InDraft():
+		case t.Len() > 0 && k.Slot != t.KeyAt(0).Slot && !c.srv.keepsToSlot():
+			t.Span()
+			return errAgain
 		case t.Len() == 0 || k.Slot != t.KeyAt(0).Slot:
 			c.Fail("ERR Script attempted to access a non local key in a cluster node")
 			return nil
@@ -178,16 +185,11 @@ func (x *interpreter) decide() error {
 func (x *interpreter) callWithoutKeys() error {
 	c := &x.call
 	switch {
-	case c.row.full == "publish" && c.srv.reservesChannel(c.Args[1]):
-		c.Fail(errSentinelChannel)
-		return nil
 	case c.row.full == "publish":
-		x.messages = append(x.messages, publication{channelTopic, c.Args[1], c.Args[2]})
-		c.W.Int(int64(c.srv.hub.receivers(c.Args[1])))
+		x.keepMessage(channelTopic)
 		return nil
 	case c.row.full == "spublish":
-		x.messages = append(x.messages, publication{shardTopic, c.Args[1], c.Args[2]})
-		c.W.Int(int64(c.srv.hub.listeners(shardTopic, c.Args[1])))
+		x.keepMessage(shardTopic)
 		return nil
 	case c.row.full == "swapdb" && x.outer.exec != nil:
 		c.Fail("ERR SWAPDB is not available in scripts of a transaction")
@@ -198,7 +200,11 @@ func (x *interpreter) callWithoutKeys() error {
 			c.W.OK()
 		}
 		return nil
-	case c.srv.coordinator != nil && !c.row.has(anywhere) && (c.Database == 0 || !c.row.has(readonly) || !c.Txn.Logged()):
+	case c.asksMembers() && c.Txn.Replicated():
+		c.Txn.NeedLog()
+		return errAgain
+	case c.srv.coordinator != nil && !c.row.has(anywhere) && !c.asksMembers() &&
+		(c.Database == 0 || !c.row.has(readonly) || !c.Txn.Logged()):
 		c.Fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
 		return nil
 	case c.row.has(anywhere), c.Txn.Unlocked():
@@ -208,10 +214,29 @@ func (x *interpreter) callWithoutKeys() error {
 	return errLeaving
 }
 
+// asksMembers reports whether a command of a script reads what all members have.
+func (c *call) asksMembers() bool {
+	if c.row.full == "pubsub|channels" || c.row.full == "pubsub|shardchannels" {
+		return c.coversCluster() && c.srv.Settings().ForwardAll && c.Txn.Len() > 0
+	}
+	return (c.row.has(readonly) || c.row.full == "info") && c.coversCluster() && c.Txn.Len() > 0
+}
+
 // publication is what a script has published.
 type publication struct {
 	kind          topicKind
 	channel, text []byte
+}
+
+// keepMessage runs PUBLISH or SPUBLISH. The message is sent later.
+func (x *interpreter) keepMessage(kind topicKind) {
+	c := &x.call
+	if refusal := c.srv.publicationRefusal(kind, c.Args[1], c.Args[2]); refusal != "" {
+		c.Fail(refusal)
+		return
+	}
+	x.messages = append(x.messages, publication{kind, c.Args[1], c.Args[2]})
+	c.W.Int(int64(c.srv.receivers(kind, c.Args[1])))
 }
 
 // publish sends the messages of a script when it has ended, because it may have to run again before.
@@ -238,10 +263,7 @@ func (c *call) inTurn() *resp.Session {
 // publishAll sends the messages of a script. from is the session in whose turn that happens, or nil.
 func (s *Server) publishAll(messages []publication, from *resp.Session) {
 	for _, m := range messages {
-		if s.cluster != nil && m.kind == channelTopic {
-			s.cluster.Publish(m.channel, m.text)
-		}
-		s.hub.publish(m.kind, m.channel, m.text, from)
+		s.publish(m.kind, m.channel, m.text, from, nil)
 	}
 }
 
@@ -275,7 +297,7 @@ func (x *interpreter) note(r *row, took time.Duration, rejected bool) {
 	}
 	a.samples = append(a.samples, s)
 	if !rejected && c.srv.monitors.any() && !r.any(skipMonitor|admin) {
-		a.lines = append(a.lines, monitorLine(time.Now(), c.Database, "lua", c.withoutSecrets()))
+		a.lines = append(a.lines, monitorLine(time.Now(), c.cl.numbering().shown(c.Database), "lua", c.withoutSecrets()))
 	}
 	if len(a.samples) == maxCalled {
 		c.srv.stats.add(a.samples)

@@ -41,12 +41,15 @@ type started struct {
 	message   *message                // memory for the request to another node; may be nil
 	parts     parts                   // of a multi-slot batch
 	parent    *started                // the batch that this command is a part of, or nil
-	entries   []*batchEntry           // of a cross-client batch; nil for those that are parts
-	replies   resp.Writer             // of these entries
-	uncounted atomic.Bool             // the cross-client batch no longer counts in Server.inFlight
-	index     int                     // its index in the parent
-	wakers    atomic.Int32            // that Decided has begun and that have not ended; 1 less after Done
-	mayDelay  atomic.Bool             // startBlocking is running, and Decided has not asked for a delay yet
+	read      orderedRead
+	split     *split        // nil unless the command is split
+	whole     *started      // the split command that this batch is a piece of, or nil
+	entries   []*batchEntry // of a cross-client batch; nil for those that are parts
+	replies   resp.Writer   // of these entries
+	uncounted atomic.Bool   // the cross-client batch no longer counts in Server.inFlight
+	index     int           // its index in the parent
+	wakers    atomic.Int32  // that Decided has begun and that have not ended; 1 less after Done
+	mayDelay  atomic.Bool   // startBlocking is running, and Decided has not asked for a delay yet
 
 	// The first memory of buf, args and keys, and of the open collections.
 	few struct {
@@ -82,23 +85,21 @@ const (
 	keepWords   = 128
 )
 
-// start starts a command that Store.Try refused, or that Copies must run. It begins at the end of another one, unless
-// that is nil.
-func (w *worker) start(c *call, after *pendingKey) {
+// start starts a command that Store.Try refused, or that Copies must run, in its turn.
+func (w *worker) start(c *call, at turn) {
 	x := w.newStarted(c)
-	var before *started
-	if after != nil {
-		before = after.of
-		x.reuses = after.kind == reading && w.srv.overlapOf(c.row) == reading
+	x.reuses = at.reuses
+	x.overlaps = c.cl.admit(x, at.before != nil)
+	if at.ordered {
+		c.cl.inflight.order.enter(x, &at)
 	}
-	x.overlaps = c.cl.admit(x, before != nil)
 	x.later = c.s.Later(!x.overlaps)
 	x.later.Then(x.ended)
 	x.call.W = x.later.Writer()
 	c.pending = true
 	w.srv.inFlight.Add(1)
 	if w.srv.coordinator == nil {
-		w.srv.store.Start(x.txn, x)
+		x.launch()
 		return
 	}
 	if b := c.batch; b != nil {
@@ -109,8 +110,30 @@ func (w *worker) start(c *call, after *pendingKey) {
 	x.prepare()
 	if c.row.has(blocking) {
 		x.startBlocking()
-	} else if !x.follow(before) {
-		w.srv.coordinator.Start(&x.request)
+		return
+	}
+	if x.split != nil && x.txn.Writes() {
+		x.later.ToTheEnd()
+	}
+	if !x.follow(at.before) {
+		x.launch()
+	}
+}
+
+// launch gives a prepared command to the coordinator, or on a standalone node to the store.
+func (x *started) launch() {
+	srv, f := x.call.srv, &x.call.cl.inflight
+	x.count()
+	switch {
+	case x.split != nil:
+		x.beginSplit()
+	case srv.coordinator != nil:
+		srv.coordinator.Start(&x.request)
+	case x.read.queued && (f.order.reads.first != x || x.read.reruns > 0) && srv.store.TryWith(x.txn, x):
+		f.release(x) // it is only here to be checked
+		x.Done(x.txn)
+	default:
+		srv.store.Start(x.txn, x)
 	}
 }
 
@@ -156,7 +179,7 @@ func (c *call) flags() flag {
 	return c.row.flags
 }
 
-// follow lets a command start after the previous one on its key has ended. So a client never sees an
+// follow lets a command start after the previous one has ended. So a client never sees an
 // older value after a newer one. If both are reads that arrived before the first one started, they share
 // its result. It returns false if the previous command has ended or does not exist.
 func (x *started) follow(before *started) bool {
@@ -173,7 +196,7 @@ func (x *started) proceed(found coordinator.Found, at time.Time) {
 		x.request.Known = found
 	}
 	x.startedAt = at
-	x.call.srv.coordinator.Start(&x.request)
+	x.launch()
 }
 
 // takeStarted returns an unused started command.
@@ -196,10 +219,14 @@ func (w *worker) newStarted(c *call) *started {
 	x.txn, w.txn = w.txn, x.txn
 	x.call = *c
 	x.startedAt, x.arrival = w.now(), c.s.Arrivals()
-	if c.batch == nil {
-		x.kept, x.buf, x.args = c.keepArgs(x.buf[:0], x.args[:0])
-	} else {
+	switch {
+	case c.batch != nil:
 		x.takeBatch(c.batch)
+	case c.splits(): // it would keep the input for ever if the session ended between its rounds
+		x.split = new(split)
+		x.buf, x.args = copyWords(x.buf[:0], x.args[:0], c.Args)
+	default:
+		x.kept, x.buf, x.args = c.keepArgs(x.buf[:0], x.args[:0])
 	}
 	x.keys = append(x.keys[:0], c.Keys...)
 	if c.key.Name != nil { // its only key, whose position was already known
@@ -266,7 +293,13 @@ func wordBytes(words [][]byte) (n int) {
 // Decide implements replica.Step. It may run on another goroutine. In a cluster it may run again: if
 // no node accepted the decision, or if the value is too large for a quick write. The results of the
 // previous run are dropped then.
-func (x *started) Decide(t *replica.Txn) { x.call.decideAlone(t) }
+func (x *started) Decide(t *replica.Txn) {
+	x.call.decideAlone(t)
+	if x.read.counted {
+		x.found()
+		x.call.sighting = t.Sighting()
+	}
+}
 
 // decideAlone is the Decide of a command that has a writer of its own.
 func (c *call) decideAlone(t *replica.Txn) {
@@ -359,6 +392,10 @@ func (x *started) leave() {
 	if x.request.Parts != nil && x.parts.open.Add(-1) > 0 {
 		return
 	}
+	if x.whole != nil {
+		x.whole.pieceEnded()
+		return
+	}
 	srv := x.call.srv
 	x.endedAt = time.Now()
 	if x.kept != nil {
@@ -376,10 +413,11 @@ func (x *started) leave() {
 func (x *started) finish() bool {
 	c, w := &x.call, x.call.wk
 	w.begin()
-	w.ended(c, 0)
-	if x.parts.all != nil {
-		x.takeParts()
+	if x.split != nil && !x.advance() || x.read.queued && !x.inOrder() {
+		return false
 	}
+	w.ended(c, 0)
+	x.endParts()
 	if x.overlaps {
 		c.cl.complete(x, c.W.Len())
 	} else if c.row.has(readonly) { // it may have run alone because the size was unknown

@@ -58,7 +58,7 @@ func (s *Server) initEnv() {
 func (s *Settings) forValues() *datatype.Settings {
 	return &datatype.Settings{
 		MaxBulk: s.MaxBulk, BlockEntries: s.BlockEntries, BlockBytes: s.BlockBytes,
-		Small: datatype.Small(s.Small), Eviction: s.Eviction, Events: s.Events,
+		Small: datatype.Small(s.Small), Eviction: s.Eviction, Events: s.Events, AnySlots: s.ForwardAll,
 	}
 }
 

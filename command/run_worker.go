@@ -38,6 +38,7 @@ func newWorker(s *Server) *worker { return &worker{srv: s, txn: new(replica.Txn)
 func (w *worker) Open(s *resp.Session) {
 	cl := newClient(s)
 	cl.login(w.srv.users.Default, w.srv.users.Open())
+	cl.renumber(w.srv.numbering())
 	s.State = cl
 	w.srv.clients.add(cl)
 }
@@ -53,6 +54,8 @@ func (w *worker) Close(s *resp.Session) {
 	w.srv.pause.forget(s)
 	w.srv.starting.forget(s)
 	w.srv.seeking.forget(s)
+	w.srv.swapping.forget(s)
+	w.srv.comparison.first.forget(s)
 	w.srv.wakeAt(w.srv.waits.leave(cl), nil)
 }
 
@@ -74,6 +77,7 @@ func (w *worker) Flush(s *resp.Session) *resp.Gate {
 func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	w.begin()
 	c := w.newCall(clientOf(s), args)
+	c.cl.renumber(w.srv.numbering())
 	c.W, c.Wall, c.Database = s.Writer(), w.now(), c.cl.database()
 	if a := &w.ahead; a.next >= a.ready && a.next < len(a.hints) {
 		w.prefetch()
@@ -94,7 +98,7 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 		w.malformed(c, r, ok)
 		return resp.Done
 	}
-	c.row = r
+	c.row = w.srv.rowToRun(r)
 	if f := &c.cl.inflight; len(f.keys) > 0 && f.mustDrain(w.srv.overlapOf(r), w.srv.coordinator != nil) {
 		return f.wait(0)
 	}
@@ -109,6 +113,9 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 			return resp.Stall
 		}
 		c.view = w.srv.topology.Load()
+	}
+	if c.Database != 0 && w.srv.comparison.first.suspends(c) {
+		return resp.Stall
 	}
 	if w.srv.Settings().evicts() && w.srv.evictor.suspends(c) {
 		return resp.Stall
@@ -143,7 +150,7 @@ func (w *worker) run(c *call) resp.Verdict {
 		w.reject(c, refusal)
 		return resp.Done
 	}
-	if w.srv.pause.suspends(c) {
+	if w.srv.pause.suspends(c) || w.srv.swapping.suspends(c) || c.row.has(usesShared) && c.suspendsForMembers() {
 		return resp.Stall
 	}
 	if c.cl.multi && !c.row.has(queueless) {
@@ -335,28 +342,24 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 		c.row.run(c) // the arguments are invalid, and the handler replies the error
 		return resp.Done
 	}
-	var before *pendingKey
-	if f := &c.cl.inflight; len(f.keys) > 0 {
-		kind, overwrite := w.srv.overlapOf(c.row), w.srv.overwrites(c.row, c.Args)
-		hash, blocked := f.blockingKey(c.Txn, kind, overwrite)
-		if blocked && c.Txn.Len() == 1 {
-			before = f.toFollow(hash, kind, overwrite)
-		}
-		if before != nil && before.kind == writing && c.tracks { // that write would end the tracking of the key
-			before = nil
-		}
-		if blocked && before == nil {
-			f.avoidBatch(hash, kind)
-			return f.wait(hash)
+	var at turn
+	if w.srv.coordinator != nil || len(c.cl.inflight.keys) > 0 {
+		var verdict resp.Verdict
+		at, verdict = w.turnOf(c)
+		if verdict == resp.Stall {
+			return verdict
 		}
 	}
 	c.from = c.W.Len()
-	if w.srv.coordinator == nil && !c.large() && w.srv.store.Try(c.Txn) {
-		w.tried(c, c.from)
-	} else {
+	if w.srv.coordinator == nil && !at.ordered {
+		if !c.large() && w.srv.store.Try(c.Txn) {
+			w.tried(c, c.from)
+			return resp.Done
+		}
 		c.W.Truncate(c.from) // the handler may have replied before it had to wait
-		w.start(c, before)
+		at, _ = w.turnOf(c)  // the verdict is the same, or no command is running
 	}
+	w.start(c, at)
 	return resp.Done
 }
 
@@ -368,57 +371,6 @@ func (w *worker) tried(c *call, mark int) {
 		w.block(c, c.s.Later(true))
 	}
 	w.srv.wake(c.Txn, nil)
-}
-
-// claim starts the transaction of a command and adds its keys.
-func (c *call) claim() {
-	c.Txn.Reset(c.srv.store, c.mode(), c.Now, c)
-	if c.row.has(partial) {
-		c.Txn.UseParts()
-	}
-	switch {
-	case c.key.Name != nil:
-		c.Keys = append(c.Keys, c.Txn.Key(c.key))
-	case c.batch != nil:
-		c.batch.claim(c)
-	default:
-		c.pos, c.Keys = c.row.addKeys(c.Txn, c.Database, c.Args, c.pos, c.Keys)
-		c.anchor(c.row.flags, c.Database)
-	}
-	c.own(c.touches(c.row))
-	if c.tracks {
-		c.track(c.row, c.Keys)
-	}
-}
-
-// mode returns the mode of the call's transaction.
-func (c *call) mode() engine.Mode {
-	if c.srv.coordinator != nil {
-		return c.row.clusterMode(c.Args)
-	}
-	return c.row.mode(c.Args)
-}
-
-// anchor gives a script without declared keys one of its database, so that a cluster knows the slot.
-func (c *call) anchor(has flag, database uint8) {
-	if has&noMandatoryKeys != 0 && database != 0 && c.srv.coordinator != nil && c.Txn.Len() == 0 {
-		c.Txn.Key(replica.KeyIn(database, nil))
-	}
-}
-
-// own says that the transaction, which has its keys, is the client's, and whether it counts as an access.
-func (c *call) own(touch bool) {
-	c.Txn.Origin = c.s.ID()
-	if (c.row.has(batchable) || c.row.full == "mget") && !c.InExec {
-		c.Txn.TouchOnly(touch)
-	} else {
-		c.Txn.NoteUse(touch)
-	}
-}
-
-// touches reports whether a command of the client counts as an access to its keys.
-func (c *call) touches(r *row) bool {
-	return !r.has(noTouch) && (!c.cl.marked(markNoTouch) || r.full == "touch")
 }
 
 // ended finishes a command in the session's turn, after its transaction has ended. Its reply starts
@@ -437,62 +389,5 @@ func (w *worker) ended(c *call, mark int) {
 		c.row.after(c)
 	}
 }
-
-// mode returns the mode of the transaction for a command with these words.
-func (r *row) mode(args [][]byte) engine.Mode {
-	switch {
-	case r.isMetaOnly(args):
-		return replica.MetaOnly
-	case r.has(write), r.has(mayReplicate):
-		return replica.Write
-	}
-	return replica.Read
-}
-
-// Decide implements replica.Step. If it runs again, the results of the previous run are dropped.
-func (c *call) Decide(t *replica.Txn) {
-	c.unwait()
-	c.W.Truncate(c.from)
-	c.hits, c.misses, c.versions = 0, 0, c.versions[:0]
-	c.beginEvents(t)
-	c.decide(t)
-	c.orderEvents(t)
-}
-
-// decide runs the handler of a command on keys, which may be one of several in a transaction.
-func (c *call) decide(t *replica.Txn) {
-	c.followTime(t)
-	for _, k := range c.Keys {
-		if t.Corrupt(k) && !c.row.isMetaOnly(c.Args) {
-			c.Fail("ERR the value of a key is damaged: it does not match its checksum")
-			return
-		}
-	}
-	if c.events != nil {
-		c.events.Own = len(c.events.List)
-	}
-	c.runHandler()
-	switch {
-	case c.Failed && c.events != nil:
-		c.events.List = c.events.List[:c.events.Own]
-	case c.row.has(readonly) && !c.Failed && c.called == nil:
-		c.countLookups(t)
-	}
-}
-
-// countLookups counts how many of the command's keys exist.
-func (c *call) countLookups(t *replica.Txn) {
-	for i, k := range c.Keys {
-		if t.Exists(k) {
-			c.hits++
-		} else {
-			c.misses++
-			c.Notify('m', "keymiss", i)
-		}
-	}
-}
-
-// Done implements replica.Step.
-func (c *call) Done(*replica.Txn) {}
 
 func (w *worker) sample(x sample) { w.samples = append(w.samples, x) }

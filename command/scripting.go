@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"strings"
 
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/resp"
@@ -98,6 +99,9 @@ func cmdEvalSHA(c *call) {
 		return
 	}
 	s := c.srv.admin.scripts.find(c.Args[1])
+	if s == nil && c.forwarded != nil {
+		s = c.forwarded.scripts[strings.ToLower(string(c.Args[1]))]
+	}
 	if s == nil {
 		c.Fail(noScript)
 		return
@@ -107,22 +111,31 @@ func cmdEvalSHA(c *call) {
 
 // cmdScriptLoad compiles a script. A long one would delay other clients, so that is a job.
 func cmdScriptLoad(c *call) {
-	text, all := c.Args[2], &c.srv.admin.scripts
-	load := func(w *resp.Writer, _ bool) error {
-		s, err := all.learn(text, shaOf(text))
+	text, srv := c.Args[2], c.srv
+	load := func(w *resp.Writer) {
+		s, err := srv.admin.scripts.learn(text, shaOf(text))
 		if err != nil {
 			w.Error(err.Error())
-			return nil
+			return
 		}
+		srv.keepScript(s) // another member may have flushed or dropped it
 		w.BulkString(s.sha)
-		return nil
 	}
-	if len(text) <= quickScript || c.InExec {
-		_ = load(c.W, false)
-		return
+	switch {
+	case len(text) > maxScriptBytes && srv.sharesAll():
+		c.Fail(errScriptTooLong)
+	case len(text) <= quickScript || c.InExec:
+		c.changeScripts(load)
+	default:
+		text = bytes.Clone(text)
+		c.runSharing(func(w *resp.Writer, _ bool) error {
+			load(w)
+			if srv.sharesAll() {
+				_ = srv.spreadCode() // as in changeScripts
+			}
+			return nil
+		})
 	}
-	text = bytes.Clone(text)
-	c.runJob(false, load)
 }
 
 func cmdScriptExists(c *call) {
@@ -141,8 +154,10 @@ func cmdScriptFlush(c *call) {
 		c.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
-	c.srv.admin.scripts.flush()
-	c.W.OK()
+	c.changeScripts(func(w *resp.Writer) {
+		c.srv.flushScripts()
+		w.OK()
+	})
 }
 
 func cmdScriptDebug(c *call) {
@@ -154,4 +169,22 @@ func cmdScriptDebug(c *call) {
 	default:
 		c.Fail("ERR Use SCRIPT DEBUG YES/SYNC/NO")
 	}
+}
+
+// borrowScript makes the script of a forwarded EVALSHA available, which this node lacks. With forward all it is not
+// stored, because this node may have flushed it a moment before the other one does.
+func (x *forwarded) borrowScript(text []byte) {
+	srv := x.call.srv
+	if !srv.sharesAll() {
+		_, _ = srv.admin.scripts.learn(text, shaOf(text))
+		return
+	}
+	s, err := compileScript(text, shaOf(text))
+	if err != nil {
+		return
+	}
+	if x.scripts == nil {
+		x.scripts = map[string]*script{}
+	}
+	x.scripts[s.sha] = s
 }

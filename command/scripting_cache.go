@@ -4,6 +4,7 @@ import (
 	"crypto/sha1"
 	"encoding/hex"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -65,6 +66,8 @@ const (
 
 // scripts finds compiled scripts by their SHA-1, and has the interpreters that run them.
 type scripts struct {
+	keep func(*script) // stores a new script
+
 	mu    sync.RWMutex // guards the fields below
 	known map[string]*script
 	bytes int // length of their texts
@@ -113,6 +116,15 @@ func (s *scripts) learn(text, sha []byte) (*script, error) {
 	if x := s.find(sha); x != nil {
 		return x, nil
 	}
+	x, err := compileScript(text, sha)
+	if err == nil {
+		s.keep(x)
+	}
+	return x, err
+}
+
+// compileScript compiles a script. The error is for the reply.
+func compileScript(text, sha []byte) (*script, error) {
 	header, body, err := lua.ParseHeader(string(text), false)
 	if err != nil {
 		return nil, errors.New("ERR " + datatype.Clean([]byte(err.Error())))
@@ -125,17 +137,40 @@ func (s *scripts) learn(text, sha []byte) (*script, error) {
 	if header.Present {
 		x.rules = rulesOf(header.Flags)
 	}
+	return x, nil
+}
+
+// insert adds a script to the cache, unless it is there.
+func (s *scripts) insert(x *script) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.known[x.sha] != nil {
+		return
+	}
 	s.makeRoom(x.size)
 	if s.known == nil {
 		s.known = map[string]*script{}
 	}
-	if s.known[x.sha] == nil {
-		s.known[x.sha] = x
-		s.bytes += x.size
+	s.known[x.sha] = x
+	s.bytes += x.size
+}
+
+// remove removes scripts from the cache.
+func (s *scripts) remove(shas []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sha := range shas {
+		if x := s.known[sha]; x != nil {
+			delete(s.known, sha)
+			s.bytes -= x.size
+		}
 	}
-	return x, nil
+}
+
+func (s *scripts) list() []*script {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Collect(maps.Values(s.known))
 }
 
 // makeRoom drops scripts until another one fits.

@@ -74,8 +74,13 @@ func (c *call) library(function []byte) *library {
 // changeLibraries runs a change of the libraries as a job, because compiling would delay other clients.
 func (c *call) changeLibraries(change func(srv *Server) (reply string, err error)) {
 	srv := c.srv
-	c.runJob(false, func(w *resp.Writer, _ bool) error {
-		switch reply, err := change(srv); {
+	c.runSharing(func(w *resp.Writer, _ bool) error {
+		var reply string
+		err := srv.editLibraries(func() (err error) {
+			reply, err = change(srv)
+			return err
+		})
+		switch {
 		case err != nil:
 			w.Error("ERR " + datatype.Clean([]byte(err.Error())))
 		case reply == "":

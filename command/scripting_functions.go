@@ -25,10 +25,12 @@ type library struct {
 
 // libraries are those of a server. A library never changes.
 type libraries struct {
-	mu         sync.RWMutex // guards the fields below
+	changing sync.Mutex              // is held by replace, never on a connection loop, and guards save. It comes before mu
+	save     func(dump []byte) error // makes the libraries durable; nil if nothing is
+
+	mu         sync.RWMutex // guards the fields below, which change only with both locks held
 	byName     map[string]*library
-	byFunction map[string]*library     // the names are in lower case, because FCALL ignores the case
-	save       func(dump []byte) error // makes the libraries durable; nil if nothing is
+	byFunction map[string]*library // the names are in lower case, because FCALL ignores the case
 }
 
 // maxLibraryBytes bounds the texts of all libraries together.
@@ -81,8 +83,8 @@ func (a *libraries) counts() (libraries, functions, size int) {
 // replace changes the libraries, or does nothing if change returns an error. change gets a copy of
 // them. No function may be in two libraries.
 func (a *libraries) replace(change func(byName map[string]*library) error) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	a.changing.Lock()
+	defer a.changing.Unlock()
 	byName := maps.Clone(a.byName)
 	if byName == nil {
 		byName = map[string]*library{}
@@ -109,6 +111,8 @@ func (a *libraries) replace(change func(byName map[string]*library) error) error
 			return errors.New("the libraries cannot be saved: " + err.Error())
 		}
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	a.byName, a.byFunction = byName, byFunction
 	return nil
 }
@@ -132,8 +136,8 @@ func (s *Server) KeepFunctions(f File) error {
 			_, err = s.addLibraries(restoreFlush, texts...)
 		}
 	}
-	all.libraries.mu.Lock()
-	defer all.libraries.mu.Unlock()
+	all.libraries.changing.Lock()
+	defer all.libraries.changing.Unlock()
 	all.libraries.save = f.Save
 	return err
 }

@@ -72,7 +72,7 @@ func asSentinel(run func(*call, *group)) handler {
 			c.Fail(errSentinelForward)
 			return
 		default:
-			g.master, g.usable = v.master()
+			g.master, g.usable = v.master(c.srv.numbering())
 			g.epoch = v.Epoch
 			for i, m := range v.Members {
 				if i != v.me {
@@ -95,10 +95,11 @@ func ofGroup(run func(*call, *group)) func(*call, *group) {
 	}
 }
 
-// master returns the member that clients of Sentinel should use: the primary of database 1, so that their commands on
-// it need not be forwarded. It is not usable if too few members can be reached, as on the small side of a partition.
-func (t *Topology) master() (m Member, usable bool) {
-	slot := replica.KeyIn(1, nil).Slot
+// master returns the member that clients of Sentinel should use: the primary of the default database, or else of
+// database 1, so that their commands on it need not be forwarded. It is not usable if too few members can be reached, as
+// on the small side of a partition.
+func (t *Topology) master(n numbering) (m Member, usable bool) {
+	slot := replica.KeyIn(max(n.defaultDatabase(), 1), nil).Slot
 	primary := t.primaryOf(slot)
 	if primary == nil {
 		return t.Self, false

@@ -26,7 +26,7 @@ func (s *Server) reservesChannel(channel []byte) bool {
 // announceMaster tells this node's subscribers if a view has another master for clients of Sentinel. Some clients ask
 // only once, and rely on this message afterwards.
 func (s *Server) announceMaster(t *Topology) {
-	now, usable := t.master()
+	now, usable := t.master(s.numbering())
 	if !usable {
 		return
 	}

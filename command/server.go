@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/command/internal/datatype"
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -31,6 +33,7 @@ type Settings struct {
 	SlowlogMax       int
 	LatencyThreshold time.Duration // 0: off
 	Forward          bool          // forward: commands go to the owners of their keys, in place of MOVED
+	ForwardAll       bool          // forward all: commands may use all slots. It needs Forward
 	Nudge            bool          // cluster-nudge: see call.nudge
 	SlotsReplicas    bool          // slots-replicas: CLUSTER SLOTS also returns the other owners
 	RedisVersion     string        // the version that clients see
@@ -97,6 +100,8 @@ type Options struct {
 	// the store.
 	Copies  Copies
 	Quorums Quorums
+	// DefaultDatabase is the database that clients know as 0. They know database 0 by its number.
+	DefaultDatabase uint8
 	// TempFile returns an empty file that ends when it is closed.
 	TempFile func() (TempFile, error)
 	// Shutdown stops the node, for SHUTDOWN. It returns at once.
@@ -123,16 +128,20 @@ type Server struct {
 	log      *slog.Logger
 	started  time.Time
 	runID    string
+	life     uint64 // random; other members notice a restart by it
 
 	// topology is nil if and only if cluster is nil, on a standalone node.
 	topology  atomic.Pointer[Topology]
 	cluster   Cluster
+	holder    Holder // the cluster, or nil
 	changes   changes
 	followers followers
 	nudges    nudges
 	bounces   bounces
 	master    atomic.Pointer[Member] // the last usable one for clients of Sentinel
 	shared    sharedSettings
+	code      sharedCode
+	one       oneServer
 
 	coordinator Copies  // nil if there is only the store
 	records     records // coordinator, or the records of the store
@@ -151,6 +160,7 @@ type Server struct {
 	tracking tracking
 	evictor  evictor
 	hub      hub
+	mirrors  mirrors
 	notices  notices
 	monitors monitors
 	slowlog  slowlog
@@ -158,7 +168,11 @@ type Server struct {
 	pause    pause
 	starting pause // until the first view of the cluster is set
 	seeking  pause // while this node looks for its cluster
+	swapping pause // while SWAPDB lists the keys for the last time
 	admin    adminState
+
+	numbers    atomic.Uint32 // a numbering
+	comparison comparison
 
 	debugScripts atomic.Bool // scripts may call DEBUG
 }
@@ -167,7 +181,14 @@ type Server struct {
 func New(o Options) *Server {
 	s := &Server{store: o.Store, config: o.Config, opt: o, log: o.Log, cluster: o.Cluster,
 		started: time.Now(), runID: randomID()}
+	s.life = engine.Hash([]byte(s.runID))
+	s.holder, _ = o.Cluster.(Holder)
 	s.changes.init()
+	s.one.ctx, s.one.stop = context.WithCancel(context.Background())
+	s.one.first = make(chan struct{}, 1)
+	s.admin.scripts.keep = s.keepScript
+	s.numbers.Store(uint32(o.DefaultDatabase % replica.Databases))
+	s.initTopics()
 	s.shared.values = map[string]sharedValue{}
 	s.following = (*client).lastWrite
 	if o.Cluster != nil {
@@ -193,6 +214,7 @@ func New(o Options) *Server {
 	s.settings.Store(new(Settings))
 	s.SetSettings(o.Settings)
 	s.store.OnExpired(s.expired)
+	s.store.OnSpreadError(s.compareNumberings)
 	s.pause.onChange = s.store.KeepExpired // so that the data stays the same
 	s.admin.init(s.started)
 	return s
@@ -215,6 +237,7 @@ func (s *Server) SetSettings(v Settings) {
 	old := s.settings.Swap(&v)
 	s.env.Settings.Store(v.forValues())
 	s.store.SetPolicy(v.Eviction)
+	s.followMode()
 	if v.RequirePass != old.RequirePass {
 		s.followPassword(v.RequirePass)
 	}

@@ -18,8 +18,13 @@ var sharedNames = map[string]func(*Server) string{
 	"maxmemory-policy":       func(s *Server) string { return s.setting("maxmemory-policy", "") },
 }
 
-// sharedSettings has the latest values that this node knows of. They are not stored.
+// sharedSettings has the latest values that this node knows of. They are stored only with forward all.
 type sharedSettings struct {
+	file File // nil if there is none; it is set before clients connect
+
+	saving sync.Mutex             // is held while the file is written, and guards saved. It comes before mu
+	saved  map[string]sharedValue // what the file has
+
 	mu     sync.Mutex // guards the field below
 	values map[string]sharedValue
 }
@@ -37,25 +42,41 @@ func (v sharedValue) after(w sharedValue) bool {
 // actsAsOne reports whether this node is a member that shows the cluster to its clients as one server.
 func (s *Server) actsAsOne() bool { return s.cluster != nil && s.Settings().Forward }
 
-// sharedAmong returns the names of the settings in a CONFIG SET that this node shares.
-func (s *Server) sharedAmong(pairs [][2]string) (names []string) {
+// sharedAmong returns the names of the settings in a CONFIG SET that this node shares, and the other names.
+func (s *Server) sharedAmong(pairs [][2]string) (shared, own []string) {
 	for _, p := range pairs {
-		if name := strings.ToLower(p[0]); sharedNames[name] != nil && s.actsAsOne() {
-			names = append(names, name)
+		if name := firstNames.Replace(strings.ToLower(p[0])); s.shares(name) {
+			shared = append(shared, name)
+		} else {
+			own = append(own, name)
 		}
 	}
-	return names
+	return shared, own
+}
+
+// unshare notes that this node has changed some settings alone. It takes the members' values when it shares them again.
+func (s *Server) unshare(names []string) {
+	x := &s.shared
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, name := range names {
+		delete(x.values, name)
+	}
 }
 
 // share makes this node's values of some settings the latest ones, and waits for the members that can be reached.
-func (s *Server) share(names []string) {
+func (s *Server) share(names []string) error {
 	x, now := &s.shared, s.store.Now(time.Now())
 	x.mu.Lock()
 	for _, name := range names {
-		x.values[name] = sharedValue{max(x.values[name].Stamp+1, now), sharedNames[name](s)}
+		x.values[name] = sharedValue{max(x.values[name].Stamp+1, now), s.sharedText(name)}
 	}
 	x.mu.Unlock()
 	s.cluster.ShareSettings()
+	if s.sharesAll() {
+		return notEverywhere(s.exchangeSettings())
+	}
+	return nil
 }
 
 // SharedSettings returns the shared values for MergeSettings of another member, or nil if there are none.
@@ -77,19 +98,25 @@ func (s *Server) MergeSettings(shared []byte) error {
 	if err := json.Unmarshal(shared, &theirs); err != nil || !s.actsAsOne() {
 		return err
 	}
+	_, err := s.mergeValues(theirs)
+	return err
+}
+
+// mergeValues takes the values that are later than this node's. It returns false if a client's change was in the way.
+func (s *Server) mergeValues(theirs map[string]sharedValue) (all bool, refused error) {
 	x := &s.shared
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var refusals error
+	all = true
 	for name, v := range theirs {
-		if sharedNames[name] == nil || !v.after(x.values[name]) {
+		if !v.after(x.values[name]) || !s.shares(name) {
 			continue
 		}
 		done, err := s.config.TrySet([][2]string{{name, v.Text}})
-		refusals = errors.Join(refusals, err)
+		all, refused = all && done, errors.Join(refused, err)
 		if done && err == nil {
 			x.values[name] = v
 		}
 	}
-	return refusals
+	return all, refused
 }

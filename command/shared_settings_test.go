@@ -21,6 +21,7 @@ func TestSharedSettings(t *testing.T) {
 		{"maxmemory-policy", 5, "allkeys-lru", true},
 		{"notify-keyspace-events", 1, "KE", true},
 		{"maxclients", 9, "1", false},
+		{"lua-time-limit", 9, "1", false}, // only with forward all
 	} {
 		before := len(n.config.Get("*"))
 		err := n.srv.MergeSettings(fmt.Appendf(nil, `{%q:{"Stamp":%d,"Text":%q}}`, step.name, step.stamp, step.text))
@@ -44,5 +45,21 @@ func TestNothingSharedWithoutForward(t *testing.T) {
 		if shared := n.srv.SharedSettings() != nil; shared != forward || sent != forward {
 			t.Errorf("forward %v: the setting is shared: %v, the event is sent: %v", forward, shared, sent)
 		}
+	}
+}
+
+// TestOwnChangeEndsWithForwardAll checks that a member agrees with the others again, after it has changed a setting alone.
+func TestOwnChangeEndsWithForwardAll(t *testing.T) {
+	x := startSharer(t)
+	x.c.do("config", "set", "slowlog-max-len", "1")
+	x.srv.shared.mu.Lock()
+	theirs := fmt.Appendf(nil, `{"slowlog-max-len":{"Stamp":%d,"Text":"1"}}`, x.srv.shared.values["slowlog-max-len"].Stamp)
+	x.srv.shared.mu.Unlock()
+	x.setForwardAll(false)
+	x.c.do("config", "set", "slowlog-max-len", "2")
+	x.setForwardAll(true)
+	err := x.srv.MergeSettings(theirs)
+	if changes := x.config.Get("slowlog-max-len"); err != nil || changes[len(changes)-1][1] != "1" {
+		t.Errorf("the changes are %v: %v", changes, err)
 	}
 }

@@ -51,6 +51,7 @@ var stringGroups = []string{"string", "bitmap", "hyperloglog"}
 func newTable() (t *table, n int) {
 	t = buildTable(allRows(), nil, &n)
 	t.all = maps.Clone(t.byName)
+	t.all["swapdb"].withAll = swapRow(*t.all["swapdb"])
 	return t, n
 }
 
@@ -72,6 +73,9 @@ func buildTable(rows []row, parent *row, n *int) *table {
 		}
 		if r.mayBeInSeries() {
 			r.flags |= inSeries
+		}
+		if r.group == "pubsub" || r.group == "scripting" && !r.has(allowBusy) {
+			r.flags |= usesShared
 		}
 		r.accesses = r.accessParts()
 		*n++

@@ -239,14 +239,17 @@ func (s *Server) SetTopology(t *Topology) {
 	}
 	t.taken = t.takenSince(old)
 	s.env.MaxChange.Store(s.maxChange(t))
+	s.followCluster(t, old)
 	s.topology.Store(t)
+	s.followMode()
 	s.dropShardTopics(t)
 	s.announceMaster(t)
+	s.compareNumberings()
 	if old != nil && old.owned != nil && t.owned != nil && *old.owned != *t.owned { // this node does not learn of changes in slots that it has lost
 		s.InvalidateAll()
 	}
 	for d := range uint8(replica.Databases) { // their slots may have other leaders now
-		s.wakeAt(s.waits.placesIn(d), nil)
+		s.wakeAt(s.waits.placesIn(d, replica.Spread(d)), nil)
 	}
 	if old != nil && old.placeholder {
 		s.starting.end()

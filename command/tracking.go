@@ -3,6 +3,7 @@ package command
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -17,7 +18,9 @@ import (
 
 // tracking has the keys and prefixes of all clients. As in Redis, it does not distinguish databases.
 type tracking struct {
-	srv *Server
+	srv      *Server
+	outboxes outboxes
+	wanted   atomic.Bool // other members want the changes; it changes only with mu held
 
 	mu       sync.Mutex // guards the fields below; the hub's lock and that of the clients may be taken after it
 	clients  map[int64]*client
@@ -38,10 +41,10 @@ func (x *tracking) start(cl *client, t *tracker) {
 	if len(x.clients) == 0 {
 		x.clients, x.keys = map[int64]*client{}, map[string][]int64{}
 		x.prefixes, x.lengths = map[string]map[*client]struct{}{}, map[int]int{}
-		x.srv.store.OnChanged(x.changed)
+		defer x.listen()
 	}
 	x.clients[cl.s.ID()] = cl
-	cl.tracker.Store(t)
+	x.countTopics(cl.tracker.Swap(t), t)
 	for _, prefix := range t.prefixes {
 		if x.prefixes[prefix] == nil {
 			x.prefixes[prefix] = map[*client]struct{}{}
@@ -60,6 +63,7 @@ func (x *tracking) stop(cl *client) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	cl.tracker.Store(nil)
+	x.countTopics(t, nil)
 	for _, prefix := range t.prefixes {
 		delete(x.prefixes[prefix], cl)
 		if len(x.prefixes[prefix]) > 0 {
@@ -73,7 +77,7 @@ func (x *tracking) stop(cl *client) {
 	}
 	delete(x.clients, cl.s.ID())
 	if len(x.clients) == 0 {
-		x.srv.store.OnChanged(nil)
+		x.listen()
 		x.keys, x.items, x.bytes = nil, 0, 0
 	}
 }
@@ -132,6 +136,12 @@ func (x *tracking) followLimit() {
 
 // changed implements replica.Changes.
 func (x *tracking) changed(changes []replica.Change) {
+	x.report(changes)
+	x.changedHere(changes)
+}
+
+// changedHere tells this node's tracking clients of changes.
+func (x *tracking) changedHere(changes []replica.Change) {
 	type listener struct {
 		cl     *client
 		prefix string
@@ -232,24 +242,41 @@ const invalidations = "__redis__:invalidate"
 func (x *tracking) send(cl *client, names [][]byte) {
 	t, to := cl.tracker.Load(), cl
 	if t.redirect != 0 {
-		to = x.srv.clients.get(t.redirect)
+		to = x.srv.clientWith(t.redirect)
 	}
+	switch {
+	case t.remote != nil:
+		x.redirect(t.remote, names)
+	case to == nil:
+		x.broken(cl, t)
+	default:
+		x.push(to, t.redirect != 0, names)
+	}
+}
+
+// broken tells a client that the target of its REDIRECT is gone.
+func (x *tracking) broken(cl *client, t *tracker) {
+	h := &x.srv.hub
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	cl.mark(markRedirectBroken, true)
+	if cl.proto.Load() == 3 {
+		w := message3("tracking-redir-broken")
+		w.Int(t.redirect)
+		cl.s.Push(w.Bytes(), nil)
+	}
+}
+
+// push sends the message of send to a client of this node.
+func (x *tracking) push(to *client, redirected bool, names [][]byte) {
 	h := &x.srv.hub // while its lock is held, the protocol and the subscriptions of a client stay the same
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var w *resp.Writer
 	switch {
-	case to == nil:
-		cl.mark(markRedirectBroken, true)
-		if cl.proto.Load() == 3 {
-			w = message3("tracking-redir-broken")
-			w.Int(t.redirect)
-			cl.s.Push(w.Bytes(), nil)
-		}
-		return
 	case to.proto.Load() == 3:
 		w = message3("invalidate")
-	case t.redirect != 0 && to.kind() == typePubSub:
+	case redirected && to.kind() == typePubSub:
 		w = resp.NewWriter(2, nil)
 		w.Array(3)
 		w.BulkString("message")

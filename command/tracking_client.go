@@ -11,10 +11,11 @@ import (
 
 // tracker is how a client tracks keys. It never changes; CLIENT TRACKING replaces it.
 type tracker struct {
-	redirect      int64 // the client that gets the messages, or 0
-	broadcast     bool  // it gets all changes of keys with its prefixes, whatever it has read
-	optIn, optOut bool  // CLIENT CACHING chooses the commands whose keys are remembered, or are not
-	noLoop        bool  // it does not get its own changes
+	redirect      int64         // the client that gets the messages, or 0
+	remote        *remoteClient // that client, if another member has it
+	broadcast     bool          // it gets all changes of keys with its prefixes, whatever it has read
+	optIn, optOut bool          // CLIENT CACHING chooses the commands whose keys are remembered, or are not
+	noLoop        bool          // it does not get its own changes
 	prefixes      []string
 }
 
@@ -37,6 +38,7 @@ func cmdClientTracking(c *call) {
 	case c.Failed:
 		return
 	case on:
+		defer c.changeTopics()()
 		c.srv.tracking.start(c.cl, t)
 		c.cl.mark(markRedirectBroken, false)
 		c.s.KeepOrder(true)
@@ -71,7 +73,9 @@ func (c *call) trackingOptions() *tracker {
 				c.Fail("ERR A client can only redirect to a single other client")
 			}
 			t.redirect = c.IntArg(i)
-			if c.srv.clients.get(t.redirect) == nil {
+			if found := c.cl.found.Load(); found != nil && found.id == t.redirect && c.srv.mirrorsTopics() {
+				t.remote = found
+			} else if c.srv.clientWith(t.redirect) == nil {
 				c.Fail("ERR The client ID you want redirect to does not exist")
 			}
 		})
@@ -197,7 +201,7 @@ func (c *call) track(r *row, keys []int) {
 
 func (c *call) remember(k engine.Key) {
 	c.srv.tracking.remember(c.cl, k.Name)
-	if c.view != nil && !c.view.owned.Has(k.Slot) { // this node would not learn of a change
+	if c.view != nil && !c.srv.learnsOfChanges(c.view, k.Slot) {
 		c.srv.tracking.expire(k.Name)
 	}
 }

@@ -99,6 +99,9 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 	if len(c.Bind) == 0 {
 		add("a cluster node needs an address to listen on", "cluster-enabled", "bind")
 	}
+	if c.DefaultDatabase != 0 && !c.Forward {
+		add("in a cluster, databases other than 0 need forward yes or all", "default-database", "forward")
+	}
 	if c.R > c.N {
 		add("is more than n", "r", "n")
 	}

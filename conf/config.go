@@ -99,6 +99,8 @@ type Config struct {
 	RepairRate      int64         // most bytes per second for repair
 	RebalanceRate   int64         // most bytes per second for slots that this node gains
 	Forward         bool          // send commands to the owners of their keys
+	ForwardAll      bool          // with Forward: commands may use all slots, as on one server
+	DefaultDatabase int           // the database that is exchanged with 0 for clients
 	SentinelName    string        // the master name for clients of Sentinel; "": none
 	ClusterNudge    bool          // tell clients with an old slot map to renew it
 	SlotsReplicas   bool          // CLUSTER SLOTS lists all owners

@@ -134,6 +134,33 @@ func (k yesNo) text() string {
 func (k yesNo) allowed() string { return "yes or no" }
 func (k yesNo) shapes() shape   { return asBool }
 
+// yesNoAll is yesNo with a third value, all, which includes yes.
+type yesNoAll struct {
+	yesNo
+	all *bool
+}
+
+func (k yesNoAll) set(text string) error {
+	all := strings.EqualFold(text, "all")
+	if all {
+		text = "yes"
+	}
+	err := k.yesNo.set(text)
+	if err != nil {
+		return errors.New("argument must be 'yes', 'no' or 'all'")
+	}
+	*k.all = all
+	return nil
+}
+
+func (k yesNoAll) text() string {
+	if *k.at && *k.all {
+		return "all"
+	}
+	return k.yesNo.text()
+}
+func (k yesNoAll) allowed() string { return "yes, no or all" }
+
 // choice is one of a few words.
 type choice struct {
 	at *string

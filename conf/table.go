@@ -282,9 +282,12 @@ func clusterKeys(c *Config) []row {
 				"use less than 60 only in tests, because deleted keys could return; the same on all nodes"},
 		{name: "shutdown-timeout", def: "10", live: true, kind: seconds(&c.ShutdownTimeout, 0, math.MaxInt32),
 			doc: "longest time for which a member with the memory engine delays its stop, while other members get its data"},
-		{name: "forward", def: "no", live: true, kind: yesNo{&c.Forward},
+		{name: "forward", def: "no", live: true, kind: yesNoAll{yesNo{&c.Forward}, &c.ForwardAll},
 			doc: "send commands to the owners of their keys in place of -MOVED, and allow databases 1 to 15; " +
-				"for clients that know no cluster"},
+				"for clients that know no cluster. With all, the cluster also looks like one server in commands on several slots or on all keys"},
+		{name: "default-database", def: "0", kind: number[int]{&c.DefaultDatabase, 1, 0, 15},
+			doc: "database that clients know as 0, while they know database 0 by this number; in a cluster their keys are then " +
+				"in one slot, and it needs forward; the same on all nodes"},
 		{name: "sentinel-name", live: true,
 			kind: word[string]{&c.SentinelName, "up to 64 letters, digits, dots, dashes and underscores", isZone},
 			doc:  "master name for which the node answers clients of Redis Sentinel; a cluster also needs forward"},
@@ -354,7 +357,7 @@ func facts(c *Config) []row {
 	}
 	return []row{
 		{name: "databases", kind: fixed{"16", ""},
-			doc: "number of databases; in a cluster only database 0 can be used"},
+			doc: "number of databases; in a cluster those other than 0 need forward"},
 		{name: "save", live: true, kind: fixed{"", "there are no snapshots"},
 			doc: "no snapshots"},
 		{name: "appendonly", live: true,

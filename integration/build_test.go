@@ -16,9 +16,12 @@ func buildDir() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("rldb-integration-%d", os.Getpid()))
 }
 
+// verifyDigests makes a node with the race detector compare its stored digests with its entries all the time.
+const verifyDigests = "-ldflags=-w -X github.com/rldb/rldb/replication/replica.verifyDigests=yes"
+
 // The binaries under test, each built once: one with the race detector, and the static one that is shipped.
 var (
-	raceBinary  = sync.OnceValues(func() (string, error) { return build("rldb-race", ".", "-race", "-tags", "rldbverify") })
+	raceBinary  = sync.OnceValues(func() (string, error) { return build("rldb-race", ".", "-race", verifyDigests) })
 	plainBinary = sync.OnceValues(func() (string, error) { return build("rldb", ".") })
 )
 

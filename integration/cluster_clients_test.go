@@ -48,6 +48,7 @@ func (s subscriber) receive(last string) ([]string, error) {
 // TestReplicationPublish: what is published at any node reaches the subscribers at every node, also after a node was
 // down.
 func TestReplicationPublish(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 5, clusterOptions{longTimeout: true})
 	var subscribers []subscriber
 	for _, n := range c.nodes {
@@ -176,7 +177,8 @@ func TestReplicationWait(t *testing.T) {
 // TestReplicationFlush: FLUSHALL at each primary leaves no key on any node, also after an owner was down and comes
 // back with all it had.
 func TestReplicationFlush(t *testing.T) {
-	c := startCluster(t, 5, clusterOptions{engine: "bitcask", flags: []string{"--fsync", "no"}})
+	t.Parallel()
+	c := startCluster(t, 5, clusterOptions{engine: "bitcask", longTimeout: true, flags: []string{"--fsync", "no"}})
 	var keys []string
 	for i := range 300 {
 		keys = append(keys, fmt.Sprintf("flush:%d", i))

@@ -17,6 +17,7 @@ import (
 // TestFullDiskOfOneNode fills the disk of one node of three. The other two owners take its slots, so that every key
 // can still be written. The node takes its slots back when there is room again.
 func TestFullDiskOfOneNode(t *testing.T) {
+	t.Parallel()
 	engines := []string{"bitcask"}
 	if soak() {
 		engines = append(engines, "lsm")
@@ -29,7 +30,7 @@ func TestFullDiskOfOneNode(t *testing.T) {
 func testFullDiskOfOneNode(t *testing.T, engine string) {
 	disk := mountSmallDisk(t, "64m")
 	c := startCluster(t, 3, clusterOptions{
-		engine: engine, flags: []string{"--bitcask-segment-size", "4mb", "--lsm-memtable-size", "1mb"},
+		engine: engine, longTimeout: true, flags: []string{"--bitcask-segment-size", "4mb", "--lsm-memtable-size", "1mb"},
 		prepare: func(c *testCluster) { c.nodes[2].dir = filepath.Join(disk, "data") },
 	})
 	full := c.nodes[2]

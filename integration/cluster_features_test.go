@@ -55,6 +55,7 @@ func TestACLFile(t *testing.T) {
 
 // TestClusterFeatures tests users and tracking on one cluster.
 func TestClusterFeatures(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true})
 	t.Run("tracking", func(t *testing.T) { testClusterTracking(t, c) })
 	t.Run("users", func(t *testing.T) { testClusterUsers(t, c) })
@@ -102,6 +103,7 @@ func testClusterUsers(t *testing.T, c *testCluster) {
 // TestClusterEviction: all members stay at their limit, keep a key that one of them reads often, and repair brings
 // no evicted key back.
 func TestClusterEviction(t *testing.T) {
+	t.Parallel()
 	const limit, writes = 4 << 20, 3000
 	c := startCluster(t, 3, clusterOptions{longTimeout: true,
 		flags: []string{"--maxmemory", strconv.Itoa(limit), "--maxmemory-policy", "allkeys-lfu"}})

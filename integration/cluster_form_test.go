@@ -38,6 +38,7 @@ func TestClusterOneByOne(t *testing.T) {
 // TestClusterAtOnce starts nodes at the same time, which form one cluster. They stay its members when one or all of
 // them are restarted, and when one gets another address.
 func TestClusterAtOnce(t *testing.T) {
+	t.Parallel()
 	const keys = 50
 	c := startCluster(t, 5, clusterOptions{engine: "bitcask", longTimeout: true, flags: []string{"--fsync", "no"}})
 	c.setAndRead(c.nodes, keys)

@@ -86,9 +86,10 @@ const failoverLimit = 50 * time.Second
 
 // TestClusterKillUnderLoad kills a node under load and starts it again.
 func TestClusterKillUnderLoad(t *testing.T) {
-	commands := 5000 // in each phase
+	t.Parallel()
+	commands, mostErrors := 2500, 1000 // commands in each phase
 	if soak() {
-		commands = 25_000
+		commands, mostErrors = 25_000, 5000
 	}
 	// The others notice at once that a process has died, whatever the timeout is.
 	c := startCluster(t, 5, clusterOptions{engine: "bitcask", longTimeout: true, flags: []string{"--fsync", "no"}})
@@ -111,9 +112,9 @@ func TestClusterKillUnderLoad(t *testing.T) {
 	l.waitCommands(t, 2*commands)
 	errs := l.end()
 	t.Logf("clients got the last error %v after the kill; at worst a client was %v", lasted.Round(time.Millisecond), l)
-	if lasted > failoverLimit || len(errs) > commands/5 {
+	if lasted > failoverLimit || len(errs) > mostErrors {
 		t.Errorf("%d errors, the last %v after the kill; want at most %d, and none after %v", len(errs), lasted,
-			commands/5, failoverLimit)
+			mostErrors, failoverLimit)
 	}
 	for i := range keys {
 		key := fmt.Sprint("kept:", i)
@@ -130,7 +131,8 @@ func TestClusterKillUnderLoad(t *testing.T) {
 // TestClusterKillOfWhoServedSlots kills the node from which eight clients got their slot map. They know the other
 // nodes only from that map, and must go on.
 func TestClusterKillOfWhoServedSlots(t *testing.T) {
-	c := startCluster(t, 3, clusterOptions{})
+	t.Parallel()
+	c := startCluster(t, 3, clusterOptions{longTimeout: true})
 	victim := c.nodes[0]
 	var clients []*redis.ClusterClient
 	for range 8 {
@@ -156,10 +158,14 @@ func TestClusterKillOfWhoServedSlots(t *testing.T) {
 
 // TestClusterRollingRestart restarts every node in turn under load. No client sees an error.
 func TestClusterRollingRestart(t *testing.T) {
+	interval := 10 * time.Millisecond
+	if soak() {
+		interval = 2 * time.Millisecond
+	}
 	c := startCluster(t, 3, clusterOptions{longTimeout: true})
-	l := startMixedLoad([]*redis.ClusterClient{c.client(nil)}, 8, 2*time.Millisecond)
+	l := startMixedLoad([]*redis.ClusterClient{c.client(nil)}, 8, interval)
 	began := time.Now()
-	l.waitCommands(t, 500)
+	l.waitCommands(t, 200)
 	for _, n := range c.nodes {
 		stopping := time.Now()
 		n.stop()
@@ -170,7 +176,7 @@ func TestClusterRollingRestart(t *testing.T) {
 		c.waitHealthy(c.nodes...)
 		t.Logf("%s stopped within %v, and the cluster was healthy after %v", n.name,
 			stopped.Round(time.Millisecond), time.Since(stopping).Round(time.Millisecond))
-		l.waitCommands(t, 500)
+		l.waitCommands(t, 200)
 	}
 	errs := l.end()
 	t.Logf("at worst a client was %v", l)

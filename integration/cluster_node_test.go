@@ -305,11 +305,13 @@ func (n *clusterNode) slotMap() (text string, served map[string]int, err error) 
 	}
 	served = map[string]int{}
 	total := 0
+	var lines strings.Builder
 	for _, r := range ranges {
-		text += fmt.Sprintf("%d-%d %s %s\n", r.from, r.to, r.id, r.addr)
+		fmt.Fprintf(&lines, "%d-%d %s %s\n", r.from, r.to, r.id, r.addr)
 		served[r.addr] += r.to - r.from + 1
 		total += r.to - r.from + 1
 	}
+	text = lines.String()
 	if total != 16384 {
 		err = fmt.Errorf("%s: %d slots are served, want 16384: %.200s", n.name, total, text)
 	}

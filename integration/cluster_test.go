@@ -147,7 +147,11 @@ func (c *testCluster) waitAgreed(nodes ...*clusterNode) time.Duration {
 func (c *testCluster) waitHealthy(nodes ...*clusterNode) time.Duration {
 	c.t.Helper()
 	return c.wait(repairTimeout, "the cluster is healthy", nodes, func() error {
-		return errors.Join(agreed(nodes, nodes), noRebalance(nodes), caughtUp(nodes))
+		// Slot maps are long, so they are read only when all else is fine.
+		if err := settled(nodes); err != nil {
+			return err
+		}
+		return errors.Join(agreed(nodes, nodes), settled(nodes))
 	})
 }
 
@@ -156,7 +160,7 @@ func (c *testCluster) wait(timeout time.Duration, condition string, nodes []*clu
 	check func() error) time.Duration {
 	c.t.Helper()
 	began := time.Now()
-	if err := waitUntil(timeout, check); err != nil {
+	if err := poll(clusterPollInterval, timeout, check); err != nil {
 		for _, n := range nodes {
 			info, _ := n.do("CLUSTER", "INFO")
 			members, _ := n.do("CLUSTER", "NODES")
@@ -193,6 +197,14 @@ func agreed(asked, serving []*clusterNode) error {
 		}
 	}
 	return nil
+}
+
+// settled returns an error if slots move, or a node lacks data.
+func settled(nodes []*clusterNode) error {
+	if err := caughtUp(nodes); err != nil {
+		return err
+	}
+	return noRebalance(nodes)
 }
 
 // noRebalance returns an error if slots move from node to node.

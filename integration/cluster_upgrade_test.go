@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -77,8 +78,8 @@ func TestRollingUpgrade(t *testing.T) {
 }
 
 // TestRollingUpgradeWithLogs replaces the nodes of version 0.2.0 under load, and lets one of them go back. Each has
-// missed writes when it returns, so old and new nodes make copies for each other. After the last upgrade the cluster uses
-// the new formats, and refuses 0.2.0.
+// missed writes when it returns, so old and new nodes make copies for each other. The new ones have forward all, and refuse
+// commands on several slots. After the last upgrade the cluster runs these, uses the new formats, and refuses 0.2.0.
 func TestRollingUpgradeWithLogs(t *testing.T) {
 	old, current := releasedBinary(t, "86c9542"), nodeBinary(t, true)
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", flags: forwarding, prepare: func(c *testCluster) {
@@ -88,7 +89,10 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 	}})
 	data := dataSet{database: 2, pairs: 400, size: 2000}
 	earlier := t.TempDir() // a directory of version 0.2.0
-	l := startExactLoad(t, c.nodes)
+	l, across := startExactLoad(t, c.nodes), startAcrossLoad(t, nil, true)
+	upgraded := func() []*clusterNode {
+		return slices.DeleteFunc(slices.Clone(c.nodes), func(n *clusterNode) bool { return n.path == old })
+	}
 	for _, step := range []struct {
 		node int
 		path string
@@ -99,26 +103,38 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 				t.Fatalf("%s uses the new formats while a member runs 0.2.0", n.name)
 			}
 		}
+		for _, n := range upgraded() {
+			n.refusesSeveralSlots()
+		}
 		l.phase.Add(1)
 		l.waitAcked(t, 200)
 		l.use(c.without(n))
+		n.path = old
+		across.use(upgraded())
 		n.kill()
 		if n == c.nodes[2] {
 			must(t, os.CopyFS(earlier, os.DirFS(n.dir)))
 		}
 		data.size++
 		data.write(c.without(n)[0])
-		n.path = step.path
-		n.start()
+		n.startAs(step.path, step.path == current)
+		across.use(upgraded())
 		c.waitHealthy(c.nodes...)
 		l.use(c.nodes)
 		l.waitAcked(t, 200)
 		data.verify(n)
 	}
-	l.end()
-	l.check(t, c.nodes[0])
-	c.nodes[0].await("safe-to-stop")
 	c.waitAdvanced()
+	across.mayRefuse.Store(false)
+	across.waitAcked(t, 600)
+	l.end()
+	across.end()
+	l.check(t, c.nodes[0])
+	across.check(t, c.nodes[0])
+	if across.count("CROSSSLOT") == 0 {
+		t.Error("no command of the load was refused during the upgrade")
+	}
+	c.nodes[0].await("safe-to-stop")
 
 	last := c.nodes[2]
 	last.stop()
@@ -128,8 +144,8 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), "format 3") {
 		t.Errorf("version 0.2.0 opens a directory with the new formats: %v: %s", err, out)
 	}
-	last.dir, last.path = earlier, old
-	last.start()
+	last.dir = earlier
+	last.startAs(old, false)
 	c.nodes[0].waitLogged("a member runs version 0.2.0")
 	eventually(t, agreeTimeout, "the node of version 0.2.0 tells its clients what to do", func() error {
 		for i := range 20 { // it would lead some of these
@@ -145,11 +161,36 @@ func TestRollingUpgradeWithLogs(t *testing.T) {
 	})
 	data.verify(c.nodes[0])
 	last.stop()
-	last.path = current
-	last.start()
+	last.startAs(current, true)
 	c.waitHealthy(c.nodes...)
 	c.waitAdvanced()
 	data.verify(last)
+}
+
+// startAs starts a node with a binary, and with forward all or forward yes.
+func (n *clusterNode) startAs(path string, all bool) {
+	n.t.Helper()
+	n.path = path
+	n.flags[slices.Index(n.flags, "--forward")+1] = map[bool]string{true: "all", false: "yes"}[all]
+	n.start()
+}
+
+// refusesSeveralSlots fails the test unless commands on several slots get -CROSSSLOT, and change nothing.
+func (n *clusterNode) refusesSeveralSlots() {
+	n.t.Helper()
+	const script = "redis.call('SADD', KEYS[1], 'm') return redis.call('SADD', KEYS[2], 'm')"
+	for i := range 10 { // old and new nodes lead
+		a, b := fmt.Sprint("first:", i), fmt.Sprint("second:", i)
+		for _, args := range [][]string{{"MSETNX", a, "1", b, "1"}, {"EVAL", script, "2", a, b}} {
+			f, _, err := n.firstAnswer(args...)
+			if f.errorCode() != "CROSSSLOT" {
+				n.t.Errorf("%s: the reply to %q is %q, error %v; want -CROSSSLOT", n.name, args, f.raw, err)
+			}
+			if n.doUntilOK("DEL", a).str() != "0" {
+				n.t.Errorf("%s: %q has written a key", n.name, args)
+			}
+		}
+	}
 }
 
 // waitAdvanced waits until all nodes use the formats that version 0.2.0 cannot read.

@@ -115,6 +115,8 @@ func (c *testCluster) countingClient() *redis.ClusterClient {
 		timeout := time.Second
 		if c.longRetries {
 			timeout, o.MaxRedirects = replyTimeout, 10*defaultRedirects
+		} else {
+			fastFailover(o)
 		}
 		o.ReadTimeout, o.WriteTimeout, o.DialTimeout = timeout, timeout, timeout
 		o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}

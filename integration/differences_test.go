@@ -1,6 +1,9 @@
 package integration
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // difference is a command whose replies are not compared byte for byte. Errors are, in spite of an entry. This file
 // has the only list of differences: keep it short.
@@ -147,6 +150,32 @@ func notSent() map[string]string {
 		"bgsave":           "the memory engine has nothing to save",
 		"lastsave":         "the memory engine has nothing to save",
 	}
+}
+
+// notInCluster are the families that TestDifferentialAnyNode leaves out, and why.
+func notInCluster() map[string]string {
+	return map[string]string{
+		"server": "WAIT counts the copies, and the other commands describe one process",
+		"config": "most settings belong to one node", "policies": "each node has its own memory and its own counts of accesses",
+		"invalidations": "the messages of other members may come after the reply",
+		"events":        "the events of one command have no order if its keys are in several slots",
+	}
+}
+
+// forCluster adapts commands to the differences of a cluster. It leaves out ACL LOG and DEBUG DIGEST, which describe one
+// node, and WAIT, which counts copies. PFCOUNT does not store its result in the value, which Redis does only if it gets one
+// key. So it gets that key twice.
+func forCluster(u unit) unit {
+	u = slices.DeleteFunc(u, func(s step) bool {
+		words := strings.ToUpper(strings.Join(s.args[:min(2, len(s.args))], " "))
+		return words == "ACL LOG" || strings.HasPrefix(words, "DEBUG DIGEST") || strings.HasPrefix(words, "WAIT ")
+	})
+	for i, s := range u {
+		if len(s.args) == 2 && strings.EqualFold(s.args[0], "PFCOUNT") {
+			u[i].args = []string{s.args[0], s.args[1], s.args[1]}
+		}
+	}
+	return u
 }
 
 // comparisons has a comparison for each difference.

@@ -21,14 +21,10 @@ func TestDifferential(t *testing.T) { forEachEngine(t, allEngines, testDifferent
 func testDifferential(t *testing.T, engine string) {
 	p := startPair(t, nodeOptions{engine: engine})
 	families := p.families(t)
-	shares := 0
-	for _, f := range families {
-		shares += f.share
-	}
 	total := commandsWanted(t, engine)
 	for _, f := range families {
 		if !f.evicts || engine != "lsm" {
-			t.Run(f.name, func(t *testing.T) { p.play(t, f, max(perSequence, total*f.share/shares)) })
+			t.Run(f.name, func(t *testing.T) { p.play(t, f, commandsOf(f, families, total)) })
 		}
 	}
 	t.Run("regressions", func(t *testing.T) { p.playUnits(t, regressions()) })
@@ -36,6 +32,15 @@ func testDifferential(t *testing.T, engine string) {
 	t.Run("unknown", p.testUnknown)
 	t.Run("commandtable", p.testCommandTable)
 	t.Run("protocol", p.testProtocol)
+}
+
+// commandsOf returns the share of one of some families in a number of commands, rounded up, and at least one sequence.
+func commandsOf(f family, families []family, total int) int {
+	shares := 0
+	for _, f := range families {
+		shares += f.share
+	}
+	return max(perSequence, total*f.share/shares+1)
 }
 
 // TestDifferentialAuth compares two servers with a password.
@@ -104,6 +109,9 @@ func (p *pair) play(t *testing.T, f family, commands int) {
 	seen := map[string]bool{}
 	sent := 0
 	for sequence := first; sent < commands && len(seen) < mostReports; sequence++ {
+		if p.members != nil {
+			p.chooseMembers(f, sequence)
+		}
 		g := newGen(seed, sequence)
 		units := f.sequence(g, length)
 		sent += len(flatten(units))
@@ -150,6 +158,9 @@ func (p *pair) report(t *testing.T, f family, units []unit, m *mismatch, proto i
 	short, best := p.shrink(f, units, m, proto, seed)
 	var b strings.Builder
 	fmt.Fprintf(&b, "RESP%d, seed %d, sequence %d, step %d\n", proto, seed, sequence, m.at)
+	if p.members != nil {
+		fmt.Fprintf(&b, "conn 0 is at %s, conn 1 at %s\n", p.rldbAddr, p.secondAddr)
+	}
 	fmt.Fprintf(&b, "to repeat it: RLDB_SEED=%d RLDB_SEQUENCE=%d go test ./integration -run '%s'\n", seed, sequence,
 		t.Name())
 	steps := flatten(short)

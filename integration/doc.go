@@ -17,6 +17,7 @@
 //	faults_test.go          what can happen to a node; network_linux_test.go cuts connections
 //	checked_load_test.go    clients whose acknowledged writes are checked at the end, by write_history_test.go
 //	cluster_load_test.go    clients that send all sorts of commands and count errors
+//	any_node_load_test.go   clients that know no cluster, and a cluster that undergoes faults beside them
 //	gaps_test.go            measure for how long commands fail
 //	wall_clock_test.go      set the wall clock of one process
 //	fake_servers_test.go    servers and proxies that answer wrongly
@@ -40,5 +41,5 @@
 //	RLDB_RACE=0        without the race detector
 //	RLDB_SEED=N        another seed for TestDifferential
 //	RLDB_SEQUENCE=N    only this sequence of each family
-//	RLDB_COMMANDS=N    the number of commands of TestDifferential for each engine
+//	RLDB_COMMANDS=N    the number of commands of TestDifferential and TestDifferentialAnyNode for each engine
 package integration

@@ -15,17 +15,12 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// exactLoad is eight clients that work on a counter, a queue, a set, a stream and a lock. They know no cluster, and use
-// any node. Each phase has keys of its own, alternately in database 0 and 1, which keeps the histories short.
+// exactLoad is eight clients that work on a counter, a queue, a set, a stream and a lock. Each phase has keys of its own,
+// alternately in database 0 and 1, which keeps the histories short.
 type exactLoad struct {
-	began   time.Time
-	addrs   atomic.Pointer[[]string]
-	phase   atomic.Int32
+	anyNodeLoad
 	acked   atomic.Int64
 	holders [100]atomic.Int32 // of each phase's lock
-	over    atomic.Bool
-	clients sync.WaitGroup
-	wrong   errorList
 
 	mu  sync.Mutex // guards ops
 	ops []exactOp
@@ -53,39 +48,18 @@ const (
 func exactKey(kind string, phase int) string { return fmt.Sprint(kind, ":", phase) }
 
 func startExactLoad(t *testing.T, nodes []*clusterNode) *exactLoad {
-	l := &exactLoad{began: time.Now()}
-	l.use(nodes)
+	l := &exactLoad{}
+	l.begin(t, nodes)
 	for i := range exactClients {
 		l.clients.Go((&exactClient{l: l, number: i}).run)
 	}
-	t.Cleanup(l.end)
 	return l
-}
-
-// use sets the nodes that clients connect to.
-func (l *exactLoad) use(nodes []*clusterNode) {
-	var addrs []string
-	for _, n := range nodes {
-		addrs = append(addrs, n.addr())
-	}
-	l.addrs.Store(&addrs)
-}
-
-func (l *exactLoad) end() {
-	l.over.Store(true)
-	l.clients.Wait()
 }
 
 // waitAcked waits until so many more commands have succeeded.
 func (l *exactLoad) waitAcked(t *testing.T, more int64) {
 	t.Helper()
-	want := l.acked.Load() + more
-	eventually(t, repairTimeout, "commands succeed", func() error {
-		if got := l.acked.Load(); got < want {
-			return fmt.Errorf("%d are missing", want-got)
-		}
-		return nil
-	})
+	waitCount(t, "commands succeed", &l.acked, l.acked.Load()+more)
 }
 
 type exactClient struct {
@@ -154,21 +128,13 @@ func (c *exactClient) disconnect() {
 
 // do sends a command once. After a failure the client goes to another node.
 func (c *exactClient) do(args ...string) *exactOp {
-	for c.conn == nil && !c.l.over.Load() {
-		addrs := *c.l.addrs.Load()
-		c.conn, _ = dial(addrs[rand.IntN(len(addrs))])
-		if c.conn != nil {
-			c.conn.timeout = time.Second
-			if c.conn.try("SELECT", strconv.Itoa(c.phase%2)) != nil {
-				c.disconnect()
-			}
-		}
+	if c.conn == nil {
+		c.conn = c.l.connect(c.phase % 2)
 	}
 	o := exactOp{phase: c.phase, args: args, sent: time.Since(c.l.began)}
 	if c.conn == nil {
 		return &o
 	}
-	c.conn.timeout = 2 * time.Second
 	if f, err := c.conn.do(args...); err == nil {
 		o.reply = f
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,69 +70,41 @@ func (c *testCluster) waitSameValues(copies, database int, keys ...string) {
 	})
 }
 
-// TestExactUnderFaults lets clients work on counters, queues, sets, streams and locks while nodes fail in every way, and
-// are added and removed. Nothing is lost or done twice. The long form has all sizes with all engines.
+// TestExactUnderFaults lets clients work on counters, queues, sets, streams and locks, and others on keys in several slots,
+// while nodes fail in every way, and are added and removed. Nothing is lost or done twice. The victims are the sequencer and the
+// leader of a queue in turn. The long form has all sizes with all engines, each fault for both victims, and a storm.
 func TestExactUnderFaults(t *testing.T) {
-	for i, engine := range allEngines {
-		for j, size := range []int{3, 5} {
-			if soak() || i%2 == j && engine != "lsm" {
-				t.Run(fmt.Sprintf("%s, %d nodes", engine, size), func(t *testing.T) { testExactUnderFaults(t, engine, size) })
-			}
-		}
-	}
+	forEachCluster(t, "bitcask", 5, testExactUnderFaults)
 }
 
 func testExactUnderFaults(t *testing.T, engine string, size int) {
-	o, copies := clusterOptions{engine: engine, flags: forwarding}, 3
+	o, copies := clusterOptions{engine: engine, flags: forwardingAll}, 3
 	if size == 5 && engine != "lsm" {
-		o.flags, copies = append([]string{"--n", "5", "--r", "3", "--w", "3"}, forwarding...), 5
+		o.flags, copies = append([]string{"--n", "5", "--r", "3", "--w", "3"}, forwardingAll...), 5
 	}
-	c, w, whyNot := tryStartPartitionable(t, size+1, o)
-	spare := c.nodes[size]
-	spare.mustDo("CLUSTER", "LEAVE")
-	spare.stop()
-	must(t, os.RemoveAll(spare.dir))
-	c.nodes = c.nodes[:size]
-	c.waitHealthy(c.nodes...)
-	faults := append(processFaults()[:3], fault{name: "wiped", start: (*clusterNode).kill, end: func(n *clusterNode) {
-		must(t, os.RemoveAll(n.dir))
-		n.start()
-	}})
-	if whyNot == "" {
-		faults = append(faults, cutOff(c, w))
-	} else {
-		t.Log("NOT TESTED: cuts, because", whyNot)
+	c := startFaultyCluster(t, size, o)
+	l, across := startExactLoad(t, c.nodes), startAcrossLoad(t, c.nodes, false)
+	both, faults := faultLoads{l, across}, c.faults
+	if soak() {
+		faults = slices.Repeat(faults, 2)
 	}
-	l := startExactLoad(t, c.nodes)
-	phase := func(f fault) {
-		l.phase.Add(1)
-		victim, others := c.byRole(int(l.phase.Load())%2, exactKey("queue", int(l.phase.Load())))
-		l.waitAcked(t, 300)
-		f.start(victim)
-		if f.end != nil {
-			c.waitAgreed(others...)
-			l.waitAcked(t, 500)
-			f.end(victim)
+	if soak() && engine != "memory" {
+		c.storm(time.Minute, both, func() { l.phase.Add(1) })
+	}
+	first := rand.IntN(2)
+	for i, f := range slices.Concat(faults, c.changes(both)) {
+		phase := int(l.phase.Add(1))
+		victim, _ := c.byRole(phase%2, exactKey("queue", phase))
+		if (first+i%len(c.faults)+i/len(c.faults))%2 == 0 {
+			victim, _ = c.byRole(0, inSlotZero)
+			f.name += ", as the sequencer"
 		}
-		c.waitHealthy(c.nodes...)
-		l.use(c.nodes)
-		l.waitAcked(t, 300)
+		c.undergo(f, victim, both, 300)
 	}
-	for _, f := range faults {
-		phase(f)
-	}
-	phase(fault{name: "added", start: func(*clusterNode) {
-		spare.start()
-		c.nodes = append(c.nodes, spare)
-	}})
-	phase(fault{name: "removed", start: func(n *clusterNode) {
-		c.nodes = c.without(n)
-		l.use(c.nodes)
-		n.mustDo("CLUSTER", "LEAVE")
-		n.stop()
-	}})
 	l.end()
+	across.end()
 	l.check(t, c.nodes[0])
+	across.check(t, c.nodes[0])
 	for phase := range int(l.phase.Load()) + 1 {
 		var keys []string
 		for _, kind := range []string{"counter", "queue", "set", "stream", "lock"} {
@@ -141,12 +112,7 @@ func testExactUnderFaults(t *testing.T, engine string, size int) {
 		}
 		c.waitSameValues(copies, phase%2, keys...)
 	}
-	c.stopAll()
-	if engine != "memory" {
-		if out, errs, code := runBinary(t, "check", "--dir", c.nodes[0].dir); code != 0 {
-			t.Errorf("rldb check: exit code %d: %s%s", code, out, errs)
-		}
-	}
+	c.checkStopped(engine)
 }
 
 // TestDifferentialCluster is TestDifferential in database 1 of a cluster, through a node that must forward every command.

@@ -37,6 +37,7 @@ func allFamilies() []family {
 		{name: "transactions", share: 8, choices: transactionChoices(), exact: true},
 		{name: "watch", share: 8, choices: watchChoices(), exact: true},
 		{name: "databases", share: 8, choices: databaseChoices(), exact: true},
+		{name: "multikey", share: 16, choices: multiKeyChoices(), setup: multiKeySetup(), length: 500, exact: true},
 		{name: "connection", share: 6, choices: connectionChoices()},
 		{name: "client", share: 5, choices: clientChoices()},
 		{name: "users", share: 8, choices: userChoices(), setup: userSetup(), after: userSetup()[:1]},

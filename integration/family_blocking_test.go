@@ -29,10 +29,7 @@ func blockingChoices() []choice {
 		for range 1 + g.IntN(4) {
 			u = append(u, choose(g, some)...)
 		}
-		if g.oneIn(4) {
-			u = append(append(unit{cmd("MULTI")}, u...), cmd("EXEC"))
-		}
-		return u
+		return g.perhapsAtOnce(u)
 	}
 	return append([]choice{
 		{10, func(g *gen) unit { return whileBlocked(waits(g), works(g), pick(g, "TIMEOUT", "ERROR")) }},
@@ -45,17 +42,34 @@ func blockingChoices() []choice {
 	}, listChoices()...)
 }
 
+// perhapsAtOnce sometimes makes a transaction of the commands that a blocked client waits for. In a cluster it has only one
+// command, because a client whose keys get elements in several slots at once may be served from any of them.
+func (g *gen) perhapsAtOnce(u unit) unit {
+	if !g.oneIn(4) || g.cluster && len(u) > 1 {
+		return u
+	}
+	return append(append(unit{cmd("MULTI")}, u...), cmd("EXEC"))
+}
+
 // whileBlocked sends a command that may block the first connection, and lets the second one execute others. If the
 // first one still waits then, CLIENT UNBLOCK ends that.
 func whileBlocked(command []string, others unit, how string) unit {
 	name := []string{fmt.Sprintf("%q, meanwhile %v, then unblock", command, others), how}
 	return unit{{args: name, blocks: command, check: func(ref, sub client) string {
-		want, err := ref.whileBlocked(command, others, how, false)
+		served := -1 // the index of the command that ends the wait at redis-server
+		want, err := ref.whileBlocked(command, others, how, func(i int, w waiter) {
+			if served < 0 && !w.blocked() {
+				served = i
+			}
+		})
 		if err != nil {
 			return "redis-server: " + err.Error()
 		}
-		answered := string(want[len(others)].raw) == ":0\r\n" // CLIENT UNBLOCK has found no blocked client
-		got, err := sub.whileBlocked(command, others, how, answered)
+		got, err := sub.whileBlocked(command, others, how, func(i int, w waiter) {
+			if i == served {
+				w.untilAnsweredInCluster()
+			}
+		})
 		if err != nil {
 			return "rldb: " + err.Error()
 		}
@@ -68,53 +82,74 @@ func whileBlocked(command []string, others unit, how string) unit {
 	}}}
 }
 
-// whileBlocked plays one side of the function above. answered says that the other commands end the wait.
-func (cl client) whileBlocked(command []string, others unit, how string, answered bool) (replies []frame, err error) {
+// whileBlocked plays one side of the function above. It calls after with the index of each of the other commands.
+func (cl client) whileBlocked(command []string, others unit, how string, after func(int, waiter)) (replies []frame, err error) {
 	id, err := cl[0].do("CLIENT", "ID")
 	if err != nil {
 		return nil, err
 	}
-	if err := cl[0].send(appendCommand(nil, command...)); err != nil {
+	control, err := dial(cl[0].RemoteAddr().String())
+	if err != nil {
 		return nil, err
 	}
-	if err := cl.untilSettled(id.str()); err != nil {
+	defer control.reset()
+	w := waiter{cl[0], id.str(), control}
+	if err := w.send(appendCommand(nil, command...)); err != nil {
 		return nil, err
 	}
-	for i, s := range append(others, cmd("CLIENT", "UNBLOCK", id.str(), how)) {
-		if i == len(others) && answered {
-			cl.untilAnsweredInCluster()
-		}
+	if err := w.untilSettled(); err != nil {
+		return nil, err
+	}
+	for i, s := range others {
 		f, err := cl[1].do(s.args...)
 		if err != nil {
 			return nil, err
 		}
 		replies = append(replies, f)
+		after(i, w)
 	}
-	f, err := cl[0].read()
-	return append(replies, f), err
+	unblocked, err := control.do("CLIENT", "UNBLOCK", w.id, how)
+	if err != nil {
+		return nil, err
+	}
+	f, err := w.read()
+	return append(replies, unblocked, f), err
 }
 
-// untilAnsweredInCluster waits for the first connection's reply. A member may serve a blocked client only after it has
-// answered the write, if that client is still asking the leader. A standalone node gets no such time.
-func (cl client) untilAnsweredInCluster() {
-	info, err := cl[1].do("INFO", "cluster")
+// waiter is a connection whose command may block.
+type waiter struct {
+	*conn
+	id      string
+	control *conn // another connection to its node
+}
+
+func (w waiter) blocked() bool {
+	f, _ := w.control.do("CLIENT", "LIST", "ID", w.id) // CLIENT UNBLOCK reports a broken connection
+	return strings.Contains(f.str(), " flags=b ")
+}
+
+// answered reports whether the reply comes within some time.
+func (w waiter) answered(limit time.Duration) bool {
+	w.SetReadDeadline(time.Now().Add(limit))
+	_, err := w.r.Peek(1)
+	return err == nil
+}
+
+// untilAnsweredInCluster waits for the reply. A member may serve a blocked client after the write has been answered. A
+// standalone node gets no such time.
+func (w waiter) untilAnsweredInCluster() {
+	info, err := w.control.do("INFO", "cluster")
 	if err == nil && strings.Contains(info.str(), "cluster_enabled:1") {
-		cl[0].SetReadDeadline(time.Now().Add(cl[1].timeout))
-		_, _ = cl[0].r.Peek(1) // the comparison reports a missing reply
+		w.answered(w.timeout) // the comparison reports a missing reply
 	}
 }
 
-// untilSettled waits until the first connection is blocked, or has a reply.
-func (cl client) untilSettled(id string) error {
-	for end := time.Now().Add(cl[1].timeout); time.Now().Before(end); {
-		f, err := cl[1].do("CLIENT", "LIST", "ID", id)
-		if err != nil || strings.Contains(f.str(), " flags=b ") {
-			return err
-		}
-		cl[0].SetReadDeadline(time.Now().Add(time.Millisecond))
-		if _, err := cl[0].r.Peek(1); err == nil {
+// untilSettled waits until the connection is blocked, or has a reply.
+func (w waiter) untilSettled() error {
+	for end := time.Now().Add(w.timeout); time.Now().Before(end); {
+		if w.blocked() || w.answered(time.Millisecond) {
 			return nil
 		}
 	}
-	return fmt.Errorf("client %s does not block", id)
+	return fmt.Errorf("client %s does not block", w.id)
 }

@@ -89,10 +89,7 @@ func waitingChoices() []choice {
 				{2, func(g *gen) unit { return one("XREADGROUP", "GROUP", "g0", "c9", "STREAMS", g.stream(), ">") }},
 			})...)
 		}
-		if g.oneIn(4) {
-			u = append(append(unit{cmd("MULTI")}, u...), cmd("EXEC"))
-		}
-		return u
+		return g.perhapsAtOnce(u)
 	}
 	return []choice{
 		{10, func(g *gen) unit { return whileBlocked(waits(g), works(g), pick(g, "TIMEOUT", "ERROR")) }},

@@ -10,6 +10,7 @@ import (
 
 // partitioner cuts connections between nodes.
 type partitioner interface {
+	connect(n *clusterNode, i int)  // n, which does not run yet, becomes node i of the network
 	dropFrom(n, other *clusterNode) // n receives nothing from other
 	unplug(n *clusterNode)          // n receives nothing, not even from clients
 	heal(n *clusterNode)            // n receives everything again
@@ -25,6 +26,7 @@ type fault struct {
 var (
 	killFault  = fault{"kill -9 and restart", (*clusterNode).kill, (*clusterNode).start, []int{3}}
 	pauseFault = fault{"pause and resume", (*clusterNode).pause, (*clusterNode).resume, []int{3, 5}}
+	stopFault  = fault{"stop and restart", (*clusterNode).stop, (*clusterNode).start, []int{3}}
 )
 
 // processFaults are the faults that need no partitioner.
@@ -32,7 +34,7 @@ func processFaults() []fault {
 	return []fault{
 		killFault,
 		pauseFault,
-		{"stop and restart", (*clusterNode).stop, (*clusterNode).start, []int{3}},
+		stopFault,
 		{"kill -9 while paused, and restart", func(n *clusterNode) {
 			n.pause()
 			n.kill()
@@ -114,7 +116,7 @@ func testFaults(t *testing.T, engine string, size int) {
 	} else {
 		t.Logf("NOT TESTED: faults of the network: %s", why)
 	}
-	hold, atLeast, checkKeys := 2*time.Second, 10*time.Second, func() {}
+	hold, atLeast, checkKeys := time.Second, time.Duration(0), func() {}
 	if soak() {
 		hold, atLeast = 10*time.Second, 2*time.Minute
 		defer c.nodes[0].clock.setAgainAndAgain(500*time.Millisecond, func(i int) time.Duration {

@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -73,6 +74,13 @@ func (g *gaps) allSince(at time.Time) error {
 		}
 	}
 	return nil
+}
+
+// anySince reports whether a series has had a success since a moment.
+func (g *gaps) anySince(at time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.ContainsFunc(g.last, at.Before)
 }
 
 // errorsSince returns how long after a moment the last error came, 0 if there was none.

@@ -145,14 +145,14 @@ func (l *linearClient) sendOne() {
 // linearizable, also while an owner is killed or paused and comes back.
 func TestReplicationLinearizable(t *testing.T) {
 	const keys, clients, commands, interval = 6, 5, 120, 20 * time.Millisecond
-	rounds := 1
+	rounds, faults := 1, []fault{killFault, pauseFault}
 	if soak() {
-		rounds = 20
+		nothing := fault{name: "nothing", start: func(*clusterNode) {}, end: func(*clusterNode) {}}
+		rounds, faults = 20, append(faults, nothing)
 	}
-	nothing := fault{name: "nothing", start: func(*clusterNode) {}, end: func(*clusterNode) {}}
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", strict: true, noNudge: true})
 	lastKey := 0
-	for _, f := range []fault{nothing, killFault, pauseFault} {
+	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
 			for round := range rounds {
 				began := time.Now()

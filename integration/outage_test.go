@@ -47,8 +47,14 @@ func (o *outageLoad) add(name string, series int, rdb *redis.ClusterClient, limi
 	return x
 }
 
+// leftOut reports whether a client does not take part. One without a limit is only measured, which the long form does.
+func leftOut(limit time.Duration) bool { return limit == 0 && !soak() }
+
 // addWorkers uses a client from one goroutine for each key.
 func (o *outageLoad) addWorkers(name string, rdb *redis.ClusterClient, limit time.Duration) {
+	if leftOut(limit) {
+		return
+	}
 	x := o.add(name, outageKeys, rdb, limit)
 	for key := range outageKeys {
 		o.running.Go(func() {
@@ -62,6 +68,9 @@ func (o *outageLoad) addWorkers(name string, rdb *redis.ClusterClient, limit tim
 
 // addSequential uses a client from one goroutine, which writes to all keys in turn. Its gap is that of any key.
 func (o *outageLoad) addSequential(name string, rdb *redis.ClusterClient) {
+	if leftOut(0) {
+		return
+	}
 	x := o.add(name, 1, rdb, 0)
 	o.running.Go(func() {
 		o.every(2*time.Millisecond, func(ctx context.Context,
@@ -74,6 +83,9 @@ func (o *outageLoad) addSequential(name string, rdb *redis.ClusterClient) {
 // addRequests uses a client as a web server does, with a goroutine for each request: while some wait for a node that
 // does not answer, others go on. At most 1000 wait for one key.
 func (o *outageLoad) addRequests(name string, rdb *redis.ClusterClient, limit time.Duration) {
+	if leftOut(limit) {
+		return
+	}
 	x := o.add(name, outageKeys, rdb, limit)
 	for key := range outageKeys {
 		waiting := make(chan struct{}, 1000)
@@ -138,6 +150,9 @@ func (o *outageLoad) restart() {
 // never do.
 func (o *outageLoad) checkFault(t *testing.T, c *testCluster, f fault, hold time.Duration) {
 	t.Helper()
+	if !soak() {
+		hold = time.Second // and until each client has written all keys
+	}
 	var tooLong []string
 	for round := range outageRounds {
 		victim := c.nodes[round%len(c.nodes)]

@@ -67,7 +67,8 @@ func (o ownersKilled) read(prefix, want string) {
 // read. A key that nobody has written since is not reported as missing: reads are refused. When the three are back
 // nothing is lost.
 func TestOwnersKilled(t *testing.T) {
-	c := startCluster(t, 5, clusterOptions{engine: "bitcask"})
+	t.Parallel()
+	c := startCluster(t, 5, clusterOptions{engine: "bitcask", longTimeout: true})
 	o := ownersKilled{t, c.client(func(o *redis.ClusterOptions) {
 		o.DialTimeout, o.DialerRetries, o.ClusterStateReloadInterval = 500*time.Millisecond, 1, time.Second
 	})}

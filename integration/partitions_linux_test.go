@@ -124,6 +124,10 @@ func (l *linkLoad) do(n *clusterNode, args ...string) (f frame) {
 // TestReplicationBrokenLink breaks the link between two of three nodes. Commands go on, and what is written through
 // one of the two is read through the other.
 func TestReplicationBrokenLink(t *testing.T) {
+	rounds := 60
+	if soak() {
+		rounds = 300
+	}
 	for _, strict := range []bool{false, true} {
 		t.Run(fmt.Sprintf("strict=%v", strict), func(t *testing.T) {
 			c, w := startPartitionable(t, 3, clusterOptions{engine: "bitcask", strict: strict,
@@ -132,7 +136,7 @@ func TestReplicationBrokenLink(t *testing.T) {
 			cutLink(w, l.a, l.b)
 			waitSuspected(t, l.third, l.round)
 			before := l.failed
-			for l.rounds < 300 {
+			for end := l.rounds + rounds; l.rounds < end; {
 				l.round()
 			}
 			t.Logf("%d rounds; %d errors until the broken link was known, %d afterwards; the longest command took %v",
@@ -165,7 +169,11 @@ func TestReplicationCutOffMap(t *testing.T) {
 		return nil
 	})
 	// Soon it may take the others for failed, and say so in its slot map: that is the worse case for the client.
-	_ = waitUntil(5*time.Second, func() error {
+	patience := time.Second
+	if soak() {
+		patience = 5 * time.Second
+	}
+	_ = waitUntil(patience, func() error {
 		_, served, err := alone.slotMap()
 		if err == nil && len(served) > 1 {
 			err = fmt.Errorf("%d nodes have slots", len(served))

@@ -131,6 +131,7 @@ func (c *testCluster) checkMovement(joined *clusterNode, keys int) {
 // TestWipedDirectory deletes the directory of a node while it is down. After the start it gets all data back, and no
 // read in between misses a key.
 func TestWipedDirectory(t *testing.T) {
+	t.Parallel()
 	keys, size := 2000, 100
 	c := startCluster(t, 3, clusterOptions{engine: "bitcask", longTimeout: true})
 	c.longRetries = true

@@ -329,10 +329,11 @@ func TestReplicationStoppedCoordinator(t *testing.T) {
 // TestReplicationPowerLoss kills all nodes of a cluster and starts them again. They answer soon, and with durable
 // engines all data is there.
 func TestReplicationPowerLoss(t *testing.T) {
+	t.Parallel()
 	for _, engine := range []string{"bitcask", "memory"} {
 		for _, strict := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, strict=%v", engine, strict), func(t *testing.T) {
-				c := startCluster(t, 3, clusterOptions{engine: engine, strict: strict})
+				c := startCluster(t, 3, clusterOptions{engine: engine, strict: strict, longTimeout: true})
 				const keys = 100
 				for i := range keys {
 					c.nodes[i%3].mustDoRouted("SET", fmt.Sprintf("power:%d", i), fmt.Sprint(i))

@@ -1,7 +1,9 @@
 package integration
 
 import (
+	"cmp"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"strings"
 	"time"
@@ -10,9 +12,11 @@ import (
 // pair is a redis-server and rldb, which get the same commands.
 type pair struct {
 	redisAddr, rldbAddr string
-	node                *process // of rldb; nil in TestDifferentialSees
-	auth                string   // the password of both servers, if they have one
-	database            string   // that the connections select, or ""
+	members             []*clusterNode // if there are some, each sequence chooses among them
+	secondAddr          string         // of rldb's second connection; "": rldbAddr
+	node                *process       // of rldb; nil in TestDifferentialSees
+	auth                string         // the password of both servers, if they have one
+	database            string         // that the connections select, or ""
 	how                 comparisons
 	timeout             time.Duration // for one reply
 	caseFailed          bool          // see caseTimeout
@@ -35,10 +39,18 @@ func (m *mismatch) signature() string {
 	return fmt.Sprintf("%s %.30q %.30q", name, m.want.raw, m.got.raw)
 }
 
+// chooseMembers chooses the nodes of a cluster for the two connections of a sequence.
+func (p *pair) chooseMembers(f family, sequence uint64) {
+	random := rand.New(rand.NewPCG(sequence, uint64(crc32.ChecksumIEEE([]byte(f.name)))))
+	order := random.Perm(len(p.members))
+	first, second := p.members[order[0]], p.members[order[1]]
+	p.rldbAddr, p.secondAddr, p.node = first.addr(), second.addr(), first.process
+}
+
 // open makes two connections to a server, and deletes all keys.
-func (p *pair) open(addr string, proto int) (client, error) {
+func (p *pair) open(first, second string, proto int) (client, error) {
 	var cl client
-	for i := range cl {
+	for i, addr := range []string{first, cmp.Or(second, first)} {
 		c, err := dial(addr)
 		if err != nil {
 			cl.close()
@@ -80,12 +92,12 @@ func (cl client) close() {
 // run sends steps to both servers, which begin without keys, and returns the first mismatch. It sends them in batches
 // of 1 to 50, which depend on the seed. An error means that redis-server does not answer.
 func (p *pair) run(f family, steps []step, proto int, seed uint64) (*mismatch, error) {
-	ref, err := p.open(p.redisAddr, proto)
+	ref, err := p.open(p.redisAddr, "", proto)
 	if err != nil {
 		return nil, fmt.Errorf("redis-server: %w", err)
 	}
 	defer ref.close()
-	sub, err := p.open(p.rldbAddr, proto)
+	sub, err := p.open(p.rldbAddr, p.secondAddr, proto)
 	if err != nil {
 		return &mismatch{why: "connecting to rldb: " + err.Error()}, nil
 	}

@@ -53,11 +53,12 @@ func one(args ...string) unit { return unit{cmd(args...)} }
 // gen generates sequences from random numbers that depend on the seed.
 type gen struct {
 	*rand.Rand
-	serial int  // for names and times that must be used once only
-	proto  int  // 2 or 3
-	mixed  bool // the same keys hold values of all types
-	lasts  bool // no value expires at once
-	pages  bool // most keys and elements are those of large collections
+	serial  int  // for names and times that must be used once only
+	proto   int  // 2 or 3
+	mixed   bool // the same keys hold values of all types
+	lasts   bool // no value expires at once
+	pages   bool // most keys and elements are those of large collections
+	cluster bool // the commands go to a cluster: see forCluster
 }
 
 func newGen(seed, sequence uint64) *gen {
@@ -101,6 +102,8 @@ type family struct {
 	pages   bool // see gen
 	exact   bool // it sets no expiry relative to now, so that EXPIRETIME must be equal
 	evicts  bool // it needs an engine that can evict keys
+	roams   bool // now and then it goes on with the other connection
+	cluster bool // see gen
 	setup   []unit
 	after   []unit
 }
@@ -108,14 +111,24 @@ type family struct {
 // sequence generates units with at least so many commands.
 func (f family) sequence(g *gen, commands int) []unit {
 	g.mixed, g.lasts, g.pages = f.mixed, f.lasts, f.pages
+	g.cluster = f.cluster
 	if g.pages {
 		g.serial = 600 // after the entries of pageSetup
 	}
 	units := append([]unit(nil), f.setup...)
-	for n := 0; n < commands; {
+	for n, on := 0, 0; n < commands; {
 		u := choose(g, f.choices)
 		if len(u) == 1 && u[0].check == nil && u[0].raw == nil && g.oneIn(40) {
 			u = unit{mangle(g, u[0])}
+		}
+		if g.cluster {
+			u = forCluster(u)
+		}
+		if f.roams && g.oneIn(10) {
+			on = 1 - on
+		}
+		for i := 0; on == 1 && i < len(u); i++ {
+			u[i].on = 1 - u[i].on
 		}
 		units = append(units, u)
 		n += len(u)

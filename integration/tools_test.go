@@ -164,6 +164,7 @@ func hears(t *testing.T, c *conn, want string) {
 // TestClusterAsOneServer uses three nodes with forward as programs do that know no cluster, and kills the node that
 // clients of Sentinel were given.
 func TestClusterAsOneServer(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, clusterOptions{longTimeout: true, flags: append([]string{"--sentinel-name", "mymaster"}, forwarding...)})
 	master, others := c.byRole(1, "")
 	x := others[0].connectTo(1)

@@ -341,6 +341,7 @@ func mixedWrites(i int) (all []string) {
 // TestMoveAndBackUp moves a running Redis to three nodes as docs/migration.md says. It backs these up under load, and restores
 // the back-up into five.
 func TestMoveAndBackUp(t *testing.T) {
+	t.Parallel()
 	skipIfRedis(t)
 	keys := 6000
 	if soak() {

@@ -6,9 +6,14 @@ import (
 	"time"
 )
 
+// Intervals between two checks of a condition.
+const (
+	pollInterval        = 10 * time.Millisecond
+	clusterPollInterval = 50 * time.Millisecond // such a check asks every node
+)
+
 // The timeouts are many times what a machine that is not busy needs.
 const (
-	pollInterval   = 10 * time.Millisecond
 	startTimeout   = 60 * time.Second
 	stopTimeout    = 60 * time.Second
 	connectTimeout = 30 * time.Second
@@ -17,7 +22,12 @@ const (
 
 // waitUntil calls check until it returns nil. After the timeout it returns check's last error.
 func waitUntil(timeout time.Duration, check func() error) error {
-	tick := time.NewTicker(pollInterval)
+	return poll(pollInterval, timeout, check)
+}
+
+// poll is waitUntil with another interval.
+func poll(interval, timeout time.Duration, check func() error) error {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	deadline := time.Now().Add(timeout)
 	for {

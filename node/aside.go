@@ -18,8 +18,9 @@ import (
 
 // archive implements cluster.Archive with the code of "rldb backup" and "rldb import".
 type archive struct {
-	store *replica.Store
-	log   *slog.Logger
+	store           *replica.Store
+	log             *slog.Logger
+	defaultDatabase uint8
 }
 
 func (a archive) Save(ctx context.Context, from engine.Reader, to io.Writer) (keys, damaged int64, _ error) {
@@ -29,7 +30,7 @@ func (a archive) Save(ctx context.Context, from engine.Reader, to io.Writer) (ke
 			keys++
 			return visit(k)
 		}
-		return dump.Keys(from, a.store.Now(time.Now()), a.store.Ahead(), count, report.Finding)
+		return dump.Keys(from, a.store.Now(time.Now()), a.store.Ahead(), a.defaultDatabase, count, report.Finding)
 	}
 	err := transfer.Save(ctx, source, to, report)
 	return keys, report.Faults, err

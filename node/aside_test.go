@@ -129,7 +129,7 @@ func (damagedSlots) Each(slot uint16, _ uint8, _ func(engine.Key, engine.Meta)) 
 func TestArchiveCountsDamage(t *testing.T) {
 	store := replica.Open(replica.Options{Engine: memory.New(), Manual: true, Clock: record.NewClock(func() int64 { return 1e12 })})
 	defer store.Close()
-	keys, damaged, err := archive{store, slog.New(slog.DiscardHandler)}.Save(t.Context(), damagedSlots{}, io.Discard)
+	keys, damaged, err := archive{store: store, log: slog.New(slog.DiscardHandler)}.Save(t.Context(), damagedSlots{}, io.Discard)
 	if keys != 0 || damaged != 2 || err != nil {
 		t.Errorf("%d keys are saved and %d slots are damaged, error %v; want 0 and 2", keys, damaged, err)
 	}

@@ -57,6 +57,11 @@ func (n *Node) open(cfg *conf.Config, level *slog.LevelVar) error {
 	}
 	n.commands.Attach(n.front)
 	n.followSettings(eng, level)
+	if cfg.Cluster {
+		if err := n.commands.KeepSettings(system.File(filepath.Join(cfg.Dir, "cluster.settings"))); err != nil {
+			return fmt.Errorf("the file cluster.settings in %s cannot be used: %w", cfg.Dir, err)
+		}
+	}
 	if err := n.listen(cfg); err != nil {
 		return err
 	}
@@ -84,7 +89,11 @@ func (n *Node) loadFiles(cfg *conf.Config) error {
 		name string
 		used bool
 		keep func(command.File) error
-	}{{"functions", cfg.Durable(), n.commands.KeepFunctions}, {"cluster.users", cfg.Cluster, n.commands.KeepUsers}} {
+	}{
+		{"functions", cfg.Durable(), n.commands.KeepFunctions},
+		{"cluster.users", cfg.Cluster, n.commands.KeepUsers},
+		{"cluster.functions", cfg.Cluster && cfg.Durable(), n.commands.KeepSharedLibraries},
+	} {
 		if !f.used {
 			continue
 		}

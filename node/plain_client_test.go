@@ -27,7 +27,12 @@ const replyTime = time.Minute
 
 func dialPlain(t testing.TB, n *Node) *plainClient {
 	t.Helper()
-	c, err := net.Dial("tcp", n.Addr())
+	return dialAddr(t, n.Addr())
+}
+
+func dialAddr(t testing.TB, addr string) *plainClient {
+	t.Helper()
+	c, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,6 +68,7 @@ func settings(c *conf.Config) command.Settings {
 		SlowlogMax:       c.SlowlogMaxLen,
 		Nudge:            c.ClusterNudge,
 		Forward:          c.Forward,
+		ForwardAll:       c.Forward && c.ForwardAll,
 		SlotsReplicas:    c.SlotsReplicas,
 		LatencyThreshold: times(c.LatencyMonitorThreshold, time.Millisecond),
 		RedisVersion:     c.RedisVersion,
@@ -113,6 +114,8 @@ func (n *Node) commandOptions(c *conf.Config, eng engine.Engine) command.Options
 		Port:     func() int { return int(n.port.Load()) },
 		TempFile: func() (command.TempFile, error) { return system.TempFile(c.Dir) },
 		Quorums:  command.Quorums{N: c.N, R: c.R, W: c.W, Sloppy: c.Sloppy},
+
+		DefaultDatabase: uint8(c.DefaultDatabase),
 	}
 	if n.cluster != nil {
 		o.Cluster, o.Copies = n.cluster, n.cluster.Coordinator()
@@ -126,7 +129,8 @@ func (n *Node) clusterOptions(c *conf.Config, eng engine.Engine) cluster.Options
 		Quorum:  membership.Quorum{N: c.N, R: c.R, W: c.W, Sloppy: c.Sloppy},
 		Timeout: c.NodeTimeout, Join: c.Join, Durable: c.Durable(), Synced: c.Fsync == "always",
 		RepairRate: c.RepairRate, RebalanceRate: c.RebalanceRate, Quiet: c.TombstoneQuiet,
-		Archive: archive{n.store, n.log}, Store: n.store, Log: n.log, Login: func() (_, _ string) { return n.live.Config().Login() },
+		Archive: archive{n.store, n.log, uint8(c.DefaultDatabase)}, Store: n.store, Log: n.log,
+		Login: func() (_, _ string) { return n.live.Config().Login() },
 	}
 	if r, ok := eng.(engine.Refuser); ok {
 		o.Refusal = r.Refusal

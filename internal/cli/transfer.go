@@ -42,6 +42,9 @@ keys to standard output.
   --dir DATADIR  read the data directory of a stopped node instead, and change
                  nothing in it. DIR must have no back-ups yet. The directory of a
                  member has only its slots, and may lack recent writes.
+  --default-database N
+                 with --dir: that node's setting, so that the back-up numbers the
+                 databases as its clients did
 `
 
 const restoreHelp = `Usage: rldb restore DIR|FILE|- [--to URL] [--merge]
@@ -63,15 +66,16 @@ Exit status: 0 if all is well, 1 if keys were not taken, are damaged or differ,
 
 // mover is "rldb import", "rldb backup" or "rldb restore".
 type mover struct {
-	ctx            context.Context
-	env            []string
-	stdout         io.Writer
-	report         *transfer.Report
-	rldb           *transfer.Server
-	place, node    string // the argument, and the URL of rldb
-	dataDir        string // of a stopped node that is read instead
-	merge, compare bool
-	ca, cert, key  string
+	ctx             context.Context
+	env             []string
+	stdout          io.Writer
+	report          *transfer.Report
+	rldb            *transfer.Server
+	place, node     string // the argument, and the URL of rldb
+	dataDir         string // of a stopped node that is read instead
+	defaultDatabase uint   // the setting of that node
+	merge, compare  bool
+	ca, cert, key   string
 }
 
 // movers are these commands by their names.
@@ -134,6 +138,7 @@ func (m *mover) parse(name string, args []string) error {
 	fs.StringVar(&m.key, "key", "", "")
 	if name == "backup" {
 		fs.StringVar(&m.dataDir, "dir", "", "")
+		fs.UintVar(&m.defaultDatabase, "default-database", 0, "")
 	} else {
 		fs.BoolVar(&m.merge, "merge", false, "")
 	}
@@ -159,6 +164,10 @@ func (m *mover) parse(name string, args []string) error {
 	switch {
 	case given["dir"] && given["from"]:
 		return errors.New("--from names a running node, and --dir the directory of a stopped one: pass only one")
+	case given["default-database"] && !given["dir"]:
+		return errors.New("--default-database needs --dir; a running node applies its own setting")
+	case m.defaultDatabase > 15:
+		return errors.New("--default-database must be between 0 and 15")
 	case given["dir"] && m.dataDir == "":
 		return errors.New("--dir is empty")
 	case given["from"] && (strings.HasPrefix(m.node, "/") || strings.HasPrefix(m.node, ".")):

@@ -25,8 +25,9 @@ writes and deletions. This back-up is no complete copy of the cluster.
 
 // stoppedNode is the data directory of a node that does not run.
 type stoppedNode struct {
-	dir    string
-	report *transfer.Report
+	dir             string
+	report          *transfer.Report
+	defaultDatabase uint8
 }
 
 // backUpStopped is "rldb backup --dir".
@@ -36,7 +37,7 @@ func (m *mover) backUpStopped() error {
 	} else if isWithin(m.place, m.dataDir) {
 		return fmt.Errorf("the back-up must be outside of %s, which it does not change", m.dataDir)
 	}
-	n := stoppedNode{m.dataDir, m.report}
+	n := stoppedNode{m.dataDir, m.report, uint8(m.defaultDatabase)}
 	return n.open(func(keys transfer.Source) error {
 		if n.has("cluster.state") {
 			fmt.Fprintf(m.report.Progress, memberWarning, n.dir)
@@ -135,7 +136,7 @@ func (n stoppedNode) libraries(visit func(*rdb.Key) error) error {
 
 func (n stoppedNode) keys(r engine.Reader, visit func(*rdb.Key) error) error {
 	ahead := n.unixAhead()
-	return dump.Keys(r, time.Now().UnixMilli()-ahead, ahead, visit, func(fault string) { n.fault("%s", fault) })
+	return dump.Keys(r, time.Now().UnixMilli()-ahead, ahead, n.defaultDatabase, visit, func(fault string) { n.fault("%s", fault) })
 }
 
 // unixAhead returns Unix time minus the time in which the node has stored expiries, in ms. As in a running node, a

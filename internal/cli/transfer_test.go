@@ -1,16 +1,22 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/node"
+	"github.com/rldb/rldb/rdb"
 )
 
 // TestRemotePlacesAreRefused checks that a URL is not taken for a path. The refusal comes before any connection.
@@ -87,5 +93,66 @@ func TestBackupNamesFilesThatWereSetAside(t *testing.T) {
 		if code != want || !named {
 			t.Errorf("with %s it ends with %d: %s%s", name, code, &findings, &notes)
 		}
+	}
+}
+
+func TestBackupOfDirectoryWithDefaultDatabase(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n, err := node.Start(node.Options{Dir: dir, Args: []string{"--default-database", "3"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := redis.NewClient(&redis.Options{Addr: n.Addr()})
+	if err := errors.Join(c.Set(t.Context(), "k", "v", 0).Err(), c.Close(), n.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for setting, want := range map[string]int{"3": 0, "0": 3} {
+		var file bytes.Buffer
+		code := move(conf.Sources{Args: []string{"backup", "-", "--dir", dir, "--default-database", setting}}, &file, io.Discard)
+		k, err := rdb.NewReader(&file, time.Now().UnixMilli).Next()
+		if code != 0 || err != nil || k.Database != want {
+			t.Errorf("with %s it ends with %d, and has the key %+v: %v", setting, code, k, err)
+		}
+	}
+	for _, args := range [][]string{{"--default-database", "3"}, {"--dir", dir, "--default-database", "16"}} {
+		if err := new(mover).parse("backup", append(args, "-")); err == nil {
+			t.Errorf("%q is accepted", args)
+		}
+	}
+}
+
+// TestDirectoryWithSpreadDatabase checks and saves the directory of a member that has a list in pages there.
+func TestDirectoryWithSpreadDatabase(t *testing.T) {
+	t.Parallel()
+	dir, ctx := t.TempDir(), t.Context()
+	n, err := node.Start(node.Options{Dir: dir, Args: []string{"--cluster", "--forward", "all"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := redis.NewClient(&redis.Options{Addr: n.Addr(), DB: 7})
+	for late, tick := time.After(time.Minute), time.Tick(10*time.Millisecond); c.Do(ctx, "CLUSTER", "SPREAD", 7).Err() != nil; {
+		select {
+		case <-tick: // the formats have not advanced yet
+		case <-late:
+			t.Fatal("the database cannot be spread")
+		}
+	}
+	items := slices.Repeat([]any{strings.Repeat("x", 100)}, 2000)
+	if err := errors.Join(c.RPush(ctx, "list", items...).Err(), c.Close(), n.Close()); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	if _, faults, err := verify(dir, &out); faults != 0 || err != nil {
+		t.Errorf("the check finds %d faults, error %v: %s", faults, err, &out)
+	}
+	out.Reset()
+	code := move(conf.Sources{Args: []string{"backup", "-", "--dir", dir}}, &out, io.Discard)
+	file := rdb.NewReader(&out, time.Now().UnixMilli)
+	if k, err := file.Next(); code != 0 || err != nil || k.Database != 7 || len(k.Value.Items) != len(items) {
+		t.Fatalf("the back-up ends with %d, and does not begin with the list in database 7: %v", code, err)
+	}
+	if k, err := file.Next(); err == nil {
+		t.Errorf("the back-up has the further key %q", k.Name)
 	}
 }

@@ -11,10 +11,12 @@ import (
 	"github.com/rldb/rldb/replication/replica"
 )
 
-// Keys visits the keys that a reader shows at the node's time now. Unix time is later than that by ahead, in ms.
-func Keys(r engine.Reader, now, ahead int64, visit func(*rdb.Key) error, report func(fault string)) error {
+// Keys visits the keys that a reader shows at the node's time now. Unix time is later than that by ahead, in ms. The
+// keys get the numbers of the databases that clients of a node with defaultDatabase see.
+func Keys(r engine.Reader, now, ahead int64, defaultDatabase uint8, visit func(*rdb.Key) error, report func(fault string)) error {
 	return replica.ReadStopped(r, now, func(x *replica.StoppedKey) error {
-		k := &rdb.Key{Database: int(x.Database), Name: x.Name, Value: rdb.Value{Type: rdb.String, Items: [][]byte{x.String}}}
+		number := replica.Exchange(x.Database, defaultDatabase)
+		k := &rdb.Key{Database: int(number), Name: x.Name, Value: rdb.Value{Type: rdb.String, Items: [][]byte{x.String}}}
 		if x.Collection != nil {
 			k.Value = *command.ExportCollection(x.Collection)
 		}

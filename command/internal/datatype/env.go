@@ -30,6 +30,7 @@ type Settings struct {
 	Small        Small
 	Eviction     eviction.Policy
 	Events       string // the letters of notify-keyspace-events, without A
+	AnySlots     bool   // a command in a cluster may use keys of several slots
 }
 
 // settings returns the current settings.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rldb/rldb/collection"
 	"github.com/rldb/rldb/record"
+	"github.com/rldb/rldb/replication/replica"
 )
 
 // sortRows returns the rows of SORT and SORT_RO.
@@ -78,7 +79,7 @@ func (c *Call) sortOptions() sorting {
 		case c.Is(i, "BY") && left >= 1:
 			i++
 			by := newKeyPattern(c.Args[i])
-			if !by.constant && c.distributed() {
+			if !by.constant && c.keepsToSlot() {
 				c.Fail("ERR BY option of SORT denied in Cluster mode.")
 			}
 			if !by.constant && !c.ReadsAll {
@@ -89,7 +90,7 @@ func (c *Call) sortOptions() sorting {
 			}
 		case c.Is(i, "GET") && left >= 1:
 			i++
-			if c.distributed() {
+			if c.keepsToSlot() {
 				c.Fail("ERR GET option of SORT denied in Cluster mode.")
 			}
 			if !c.ReadsAll {
@@ -107,7 +108,10 @@ func (c *Call) sortOptions() sorting {
 }
 
 // distributed reports whether the keys of the database are spread over the nodes of a cluster.
-func (c *Call) distributed() bool { return c.Env.InCluster && c.Database == 0 }
+func (c *Call) distributed() bool { return c.Env.InCluster && replica.ByName(c.Database) }
+
+// keepsToSlot reports whether the command cannot use all keys of its database.
+func (c *Call) keepsToSlot() bool { return c.distributed() && !c.settings().AnySlots }
 
 // limits returns the range of elements to return, of n.
 func (o *sorting) limits(n int64) (from, to int64) {
@@ -215,6 +219,9 @@ func skip(all iter.Seq[[]byte], n int64) iter.Seq[[]byte] {
 
 // sorted returns the first n elements in the order that the options ask for.
 func (c *Call) sorted(o *sorting, elements [][]byte, n int) [][]byte {
+	if o.by != nil {
+		c.expect(elements, *o.by)
+	}
 	if o.alpha {
 		return c.sortedTexts(o, elements, n)
 	}
@@ -328,6 +335,7 @@ func (c *Call) replySorted(o *sorting, found [][]byte) {
 	if len(o.gets) > fewGets && len(found)*len(o.gets) > maxSorted {
 		c.stop("ERR SORT would return more than 16777216 values with more than 16 GET options")
 	}
+	c.expect(found, o.gets...)
 	if !o.store {
 		c.W.Array(len(found) * len(o.gets))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/rldb/rldb/collection"
+	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 )
@@ -39,11 +40,43 @@ func newKeyPattern(text []byte) (p keyPattern) {
 func (c *Call) look(name []byte) (kind record.Type, data []byte, found bool) {
 	kind, data, found, ok := c.Txn.Look(replica.KeyIn(c.Database, name))
 	if !ok {
-		c.W.Truncate(c.Mark)
-		c.stopped = true
-		panic("a value is missing") // see Interrupted
+		c.runAgain()
 	}
 	return kind, data, found
+}
+
+// runAgain ends a handler whose transaction must decide again.
+func (c *Call) runAgain() {
+	c.W.Truncate(c.Mark)
+	c.stopped = true
+	panic("a value is missing") // see Interrupted
+}
+
+// nameOf returns the name of an element's key. It is valid until the next call.
+func (p *keyPattern) nameOf(element []byte) []byte {
+	p.name = append(append(append(p.name[:0], p.before...), element...), p.after...)
+	return p.name
+}
+
+// expect announces the keys that some patterns name for the elements, if those may be on other nodes. The handler ends
+// if it must run elsewhere for that.
+func (c *Call) expect(elements [][]byte, patterns ...keyPattern) {
+	for i := range patterns {
+		p := &patterns[i]
+		if p.constant || len(elements) == 0 || !c.distributed() {
+			continue
+		}
+		if !c.Txn.Span() {
+			c.runAgain()
+		}
+		c.Txn.Expect(func(yield func(engine.Key) bool) {
+			for _, e := range elements {
+				if !yield(replica.KeyIn(c.Database, p.nameOf(e))) {
+					return
+				}
+			}
+		})
+	}
 }
 
 // lookUp returns the value of an element. ok is false if there is none.
@@ -54,8 +87,7 @@ func (c *Call) lookUp(p *keyPattern, element []byte) (v []byte, ok bool) {
 	if p.constant {
 		return nil, false
 	}
-	p.name = append(append(append(p.name[:0], p.before...), element...), p.after...)
-	kind, v, ok := c.look(p.name)
+	kind, v, ok := c.look(p.nameOf(element))
 	switch {
 	case ok && p.field == nil && kind == record.String:
 		return v, true
