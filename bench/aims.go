@@ -14,6 +14,8 @@ var aims = map[string]map[string]aim{
 
 		"one queue, all three nodes beside its primary, depth 1":  {atLeast, 80},
 		"one queue, all three nodes beside its primary, depth 16": {atLeast, 80},
+
+		"two hot keys, two slots beside one, 50 clients": {atLeast, 40},
 	},
 	"redis-server": withExactAims(withCPUAims(map[string]aim{
 		"1,000,000 keys, SET, depth 1":  {atLeast, 0.95},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -27,9 +28,9 @@ type client struct {
 	stop func() bool
 }
 
-// reply is a RESP2 reply that is not an array. text is valid until the next reply is read.
+// reply is a RESP2 reply. Of an array only the kind is kept. text is valid until the next reply is read.
 type reply struct {
-	kind byte // + - : $
+	kind byte // + - : $ *
 	text []byte
 	null bool
 }
@@ -96,8 +97,29 @@ func (c *client) read() (reply, error) {
 		return out, nil
 	case '$':
 		return c.bulk(out)
+	case '*':
+		return c.array(out)
 	}
 	return out, fmt.Errorf("unexpected reply %q", line)
+}
+
+// array reads the elements of an array, after its length. If one is an error, the first such is the reply.
+func (c *client) array(out reply) (reply, error) {
+	n, err := strconv.Atoi(string(out.text))
+	if err != nil {
+		return out, fmt.Errorf("invalid length %q of an array", out.text)
+	}
+	out.text, out.null = nil, n < 0
+	for range n {
+		element, err := c.read()
+		if err != nil {
+			return out, err
+		}
+		if element.kind == '-' && out.kind != '-' {
+			out = reply{kind: '-', text: bytes.Clone(element.text)}
+		}
+	}
+	return out, nil
 }
 
 // bulk reads the content of a bulk string, after its length.

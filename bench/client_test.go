@@ -27,19 +27,23 @@ func TestRead(t *testing.T) {
 		null  bool
 		fails string
 	}{
-		"status":            {in: "+OK\r\n", kind: '+', text: "OK"},
-		"integer":           {in: ":12\r\n", kind: ':', text: "12"},
-		"bulk":              {in: "$5\r\na\r\nbc\r\n", kind: '$', text: "a\r\nbc"},
-		"empty bulk":        {in: "$0\r\n\r\n", kind: '$'},
-		"null":              {in: "$-1\r\n", kind: '$', null: true},
-		"error":             {in: "-ERR no\r\n", kind: '-', text: "ERR no"},
-		"array":             {in: "*1\r\n", fails: "unexpected reply"},
-		"garbage":           {in: "x\n", fails: "is not a reply"},
-		"no carriage":       {in: "+OK\n", fails: "is not a reply"},
-		"nothing":           {in: "", fails: "EOF"},
-		"half a bulk":       {in: "$5\r\nab", fails: "unexpected EOF"},
-		"a length of ?":     {in: "$?\r\n", fails: `length "?"`},
-		"beyond the buffer": {in: "$100\r\n" + strings.Repeat("x", 102), fails: "longer than"},
+		"status":             {in: "+OK\r\n", kind: '+', text: "OK"},
+		"integer":            {in: ":12\r\n", kind: ':', text: "12"},
+		"bulk":               {in: "$5\r\na\r\nbc\r\n", kind: '$', text: "a\r\nbc"},
+		"empty bulk":         {in: "$0\r\n\r\n", kind: '$'},
+		"null":               {in: "$-1\r\n", kind: '$', null: true},
+		"error":              {in: "-ERR no\r\n", kind: '-', text: "ERR no"},
+		"array":              {in: "*2\r\n:1\r\n$1\r\na\r\n", kind: '*'},
+		"null array":         {in: "*-1\r\n", kind: '*', null: true},
+		"errors in an array": {in: "*3\r\n:1\r\n-ERR a\r\n-ERR b\r\n", kind: '-', text: "ERR a"},
+		"half an array":      {in: "*1\r\n", fails: "EOF"},
+		"map":                {in: "%1\r\n", fails: "unexpected reply"},
+		"garbage":            {in: "x\n", fails: "is not a reply"},
+		"no carriage":        {in: "+OK\n", fails: "is not a reply"},
+		"nothing":            {in: "", fails: "EOF"},
+		"half a bulk":        {in: "$5\r\nab", fails: "unexpected EOF"},
+		"a length of ?":      {in: "$?\r\n", fails: `length "?"`},
+		"beyond the buffer":  {in: "$100\r\n" + strings.Repeat("x", 102), fails: "longer than"},
 	} {
 		r, err := answering(t, c.in).read()
 		switch {

@@ -26,6 +26,9 @@
 // until the server is idle. A merge counts only if it falls into a run, so use a long -apps-run to see
 // merges. To add a row or a group, extend [appGroups].
 //
+// The oneslot workload finds small changes between two versions. Two starts of one binary differ, because each cluster
+// has a ring of its own. So it starts both several times, and computes its confidence intervals from the starts.
+//
 // To add a workload, write a function that returns its [stage]s and add it to [workloads]. To add a
 // peer, write a [subject].
 package main

@@ -54,22 +54,16 @@ func writeLoads(name string, l load) []measurement {
 // oneQueue compares clients at all nodes with clients at the primary of one queue.
 func oneQueue(depth int) measurement {
 	return func(ctx context.Context, t *trial) error {
-		var rates []float64
+		var names []string
 		for i, where := range []string{"its primary", "all three nodes"} {
 			name := fmt.Sprintf("clients at %s, depth %d", where, depth)
 			l := load{other: "LPUSH {KEY}l value", depth: depth, at: atPrimary + placement(i)}
 			if err := l.measurement(name)(ctx, t); err != nil {
 				return err
 			}
-			for _, p := range t.results.row(t.name+", "+name, perSecond).result(t.c.name).Points {
-				if p.Round == t.round {
-					rates = append(rates, p.Value)
-				}
-			}
+			names = append(names, name)
 		}
-		if len(rates) == 2 {
-			t.note(fmt.Sprintf("all three nodes beside its primary, depth %d", depth), "%", 100*rates[1]/rates[0])
-		}
+		t.noteRatio(fmt.Sprintf("all three nodes beside its primary, depth %d", depth), names[1], names[0])
 		return nil
 	}
 }

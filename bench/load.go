@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,9 +31,10 @@ const answerLimit = 30 * time.Second
 // their node serves.
 type load struct {
 	keys        keyspace
-	sets        bool   // otherwise GETs
-	zipf        bool   // few keys get most of the commands; otherwise all get the same number
-	other       string // a command that writes, in place of both: see exactCommands
+	sets        bool     // otherwise GETs
+	zipf        bool     // few keys get most of the commands; otherwise all get the same number
+	other       string   // a command that writes, in place of both: see exactCommands
+	counters    []string // keys that a transaction increments, in place of all that
 	at          placement
 	wait        waiting
 	depth       int
@@ -111,6 +113,8 @@ func (s *sender) pipeline() {
 	for range s.depth {
 		i := int(s.own[s.draw()])
 		switch {
+		case s.counters != nil:
+			s.addTransaction()
 		case s.other != "":
 			s.batch, s.expect = s.commands.appendOther(s.batch, s.other, i), append(s.expect, toOther)
 		case s.sets:
@@ -126,6 +130,14 @@ func (s *sender) pipeline() {
 	if s.wait == waitAtTheEnd {
 		s.addWait()
 	}
+}
+
+func (s *sender) addTransaction() {
+	s.batch, s.expect = appendCommand(s.batch, "MULTI"), append(s.expect, toQueue)
+	for _, key := range s.counters {
+		s.batch, s.expect = appendCommand(s.batch, "INCR", key), append(s.expect, toQueue)
+	}
+	s.batch, s.expect = appendCommand(s.batch, "EXEC"), append(s.expect, toExec)
 }
 
 func (s *sender) addWait() {
@@ -206,11 +218,12 @@ func (l *load) run(ctx context.Context, c *cluster, warmUp, d time.Duration) (ra
 	return rate, all, err
 }
 
-// measurement returns a measurement of the load with the keys and the clients of a stage.
+// measurement returns a measurement of the load with the keys of a stage, and with its clients unless the load has a
+// number of its own.
 func (l load) measurement(name string) measurement {
 	return func(ctx context.Context, t *trial) error {
 		l := l
-		l.keys, l.connections = t.keys, t.clients
+		l.keys, l.connections = t.keys, cmp.Or(l.connections, t.clients)
 		if !t.c.async {
 			l.wait = noWait // each SET waits for a copy by itself
 		}
@@ -234,6 +247,8 @@ const (
 	toGet   expected = 'G'
 	toOther expected = 'O'
 	toWait  expected = 'W'
+	toQueue expected = 'Q' // MULTI, and the commands after it
+	toExec  expected = 'E'
 )
 
 // tally counts the replies of a load. A SET with a WAIT counts only if the WAIT has seen a copy.
@@ -257,7 +272,8 @@ func (t *tally) note(e expected, r reply) error {
 		t.fail(1, string(r.text))
 	case (e == toOther || e == toSet && r.kind == '+') && t.waits:
 		t.unseen++
-	case e == toOther, e == toSet && r.kind == '+':
+	case e == toQueue && r.kind == '+':
+	case e == toOther, e == toSet && r.kind == '+', e == toExec && r.kind == '*' && !r.null:
 		t.done++
 	case e == toWait && r.kind == ':':
 		if string(r.text) == "0" {

@@ -169,6 +169,9 @@ func (b *bench) measureOne(ctx context.Context, w workload) error {
 		if st.summary {
 			notes = append(notes, summarize(st.name, some)...)
 		}
+		if st.notes != nil {
+			notes = append(notes, st.notes(some, rounds)...)
+		}
 		if ctx.Err() != nil {
 			break
 		}

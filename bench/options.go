@@ -39,6 +39,8 @@ type options struct {
 	diskDir                           string
 	nodes                             []int
 	clusterKeys                       int
+	forward                           []string
+	starts                            int
 	olric                             string
 	nodeTimeout                       int
 	gapPause, gapMost                 time.Duration
@@ -130,6 +132,8 @@ func workloadFlags(fs *flag.FlagSet, o *options) {
 	fs.IntVar(&o.clusterKeys, "cluster-keys", 100_000, "cluster: number of keys")
 	fs.StringVar(&o.olric, "olric", "",
 		"cluster: also measure this `binary` of olric-server; \"build\" downloads and builds "+olricVersion)
+	list(fs, &o.forward, forwardMode, "forward", "no,yes,all", "oneslot: values of the setting forward")
+	fs.IntVar(&o.starts, "starts", 6, "oneslot, across: how often the clusters are started; each start has all rounds")
 	list(fs, &o.pairs, pairNamed, "pairs", "bitcask", "apps: bitcask or lsm beside an append-only file, memory beside"+
 		" no file, cluster (three nodes with bitcask) beside a primary and two replicas with such files")
 	list(fs, &o.groups, groupNamed, "groups", strings.Join(groupNames(), ","), "apps: groups of rows")
@@ -147,7 +151,7 @@ var (
 		"rounds": "2", "run": "100ms", "repeats": "1", "keys": "1,10000", "members": "1,1000", "sizes": "16,16384",
 		"connections": "1,100", "resident": "10000", "set-rate": "20000", "get-rate": "5000", "latency-run": "1s",
 		"durable-keys": "10000", "nodes": "3", "cluster-keys": "10000", "gap-pause": "3s", "gap-most": "30s",
-		"apps-sizes": "100", "apps-run": "20ms",
+		"starts": "2", "apps-sizes": "100", "apps-run": "20ms",
 	}
 	quickNumbers = map[string]string{
 		"run": "800ms", "keys": "1,1000000,10000000", "depths": "1,16", "members": "100000",
@@ -176,11 +180,14 @@ func (o options) check() error {
 			return fmt.Errorf("no workload is called %q (-h lists them)", name)
 		}
 	}
+	if slices.Contains(o.workloads, "oneslot") && o.before == "" {
+		return errors.New("oneslot needs the binary to compare with: -before")
+	}
 	for name, value := range map[string]int{
 		"d": o.size, "clients": o.clients, "threads": o.threads, "run": int(o.run), "set-rate": o.setRate,
 		"get-rate": o.getRate, "latency-run": int(o.latencyRun), "durable-keys": o.durableKeys,
 		"cluster-keys": o.clusterKeys, "node-timeout": o.nodeTimeout, "gap-pause": int(o.gapPause), "gap-most": int(o.gapMost),
-		"apps-run": int(o.appsRun),
+		"apps-run": int(o.appsRun), "starts": o.starts,
 	} {
 		if value < 1 {
 			return fmt.Errorf("-%s takes numbers above 0", name)
@@ -232,6 +239,13 @@ func testName(s string) (string, error) {
 		return s, nil
 	}
 	return strings.ToUpper(s), nil
+}
+
+func forwardMode(s string) (string, error) {
+	if !slices.Contains([]string{"no", "yes", "all"}, s) {
+		return "", fmt.Errorf("%q is not no, yes or all", s)
+	}
+	return s, nil
 }
 
 func aboveZero(s string) (int, error) {

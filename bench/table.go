@@ -77,7 +77,7 @@ func markdown(rows []*row, notes []string) string {
 	for _, r := range rows {
 		line := []string{r.Name, r.Unit}
 		for _, s := range subjects {
-			line = append(line, r.cell(subjects[0], s, aims[s][r.Name], func(p point) float64 { return p.Value }))
+			line = append(line, r.cell(subjects[0], s, aims[s][r.Name], measured))
 		}
 		for _, s := range subjects {
 			cpu := ""
@@ -141,6 +141,8 @@ func (r *row) cell(first, subject string, aim aim, figure func(point) float64) s
 	}
 	return text
 }
+
+func measured(p point) float64 { return p.Value }
 
 func serverCPU(p point) float64 { return p.ServerCPU }
 

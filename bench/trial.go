@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -16,14 +17,16 @@ type stage struct {
 	// alone starts the subjects one at a time, and again for every round. Otherwise all run at the
 	// same time, for all rounds, and are measured in turn.
 	alone    bool
-	apart    bool        // like alone, but each subject is started once, and has all its rounds then
-	frozen   bool        // the subjects that are not being measured are stopped, so that they take no processor time
-	once     bool        // a measurement changes the data, so a disturbed one is not repeated
-	extra    int         // further rounds for each that is asked for, because they are short and vary much
-	summary  bool        // notes compare the processor time of all rows
-	pair     string      // if it is set, the rows count for the means of this pair
-	group    string      // and for those of this group in the pair
-	prepare  measurement // after each start
+	apart    bool                                   // like alone, but each subject is started once, and has all its rounds then
+	frozen   bool                                   // the subjects that are not being measured are stopped, so that they take no processor time
+	once     bool                                   // a measurement changes the data, so a disturbed one is not repeated
+	extra    int                                    // further rounds for each that is asked for, because they are short and vary much
+	starts   int                                    // if it is set, the subjects are started so often, and have all rounds each time
+	summary  bool                                   // notes compare the processor time of all rows
+	pair     string                                 // if it is set, the rows count for the means of this pair
+	group    string                                 // and for those of this group in the pair
+	notes    func(rows []*row, rounds int) []string // further notes on its rows; may be nil
+	prepare  measurement                            // after each start
 	measures []measurement
 }
 
@@ -86,8 +89,14 @@ func (st stage) run(ctx context.Context, b *bench, rounds int) ([]*row, error) {
 		return r.rows, nil
 	}
 	if !st.alone && rounds > 0 {
-		err := st.alternate(ctx, b, r, st.subjects, 1, rounds)
-		return r.rows, err
+		subjects := slices.Clone(st.subjects)
+		for start := range max(st.starts, 1) {
+			if err := st.alternate(ctx, b, r, subjects, start*rounds+1, (start+1)*rounds); err != nil {
+				return r.rows, err
+			}
+			slices.Reverse(subjects) // so that none is always the first
+		}
+		return r.rows, nil
 	}
 	for round := 1; round <= rounds; round++ {
 		for _, s := range st.subjects {
@@ -188,6 +197,16 @@ func (t *trial) undisturbed(ctx context.Context, what string, f func() (reading,
 // note files a figure that others on the machine do not disturb.
 func (t *trial) note(name, unit string, value float64) {
 	t.file(reading{figures: []figure{{name: name, unit: unit, value: value}}}, true)
+}
+
+// noteRatio files one rate of this round as a percentage of another one, unless one of them was left out.
+func (t *trial) noteRatio(name, rate, beside string) {
+	of := func(rate string) float64 {
+		return t.results.row(t.name+", "+rate, perSecond).figures(t.c.name, measured)[t.round]
+	}
+	if of(rate) > 0 && of(beside) > 0 {
+		t.note(name, "%", 100*of(rate)/of(beside))
+	}
 }
 
 // file adds a reading to the results. If it does not count, its rows appear in the table

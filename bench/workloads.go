@@ -29,6 +29,8 @@ func workloads() []workload {
 		{"durable", "bitcask beside an append-only file, by policy of fsync", 1, durable},
 		{"cluster", "nodes with N=3 R=2 W=2 beside as many primaries with a replica each", 1, clusters},
 		{"exact", "counters and collections on three nodes, beside three primaries with a replica each", 5, exact},
+		{"oneslot", "commands on one slot of three nodes beside the binary of -before, by the setting forward", 3, oneSlot},
+		{"across", "a MULTI on two hot keys in different slots, beside both in one slot", 3, across},
 		{"apps", "what applications do, by group and size; an operation is all commands of a row", 5, apps},
 		{"gap", "how long eight clients cannot write after a node of three is killed or paused", 1, gap},
 	}

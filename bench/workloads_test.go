@@ -32,15 +32,16 @@ func TestStages(t *testing.T) {
 	want := map[string]int{
 		"strings": 5, "types": 2, "defaults": 6, "elements": 18, "cache": 7,
 		"sizes": 3, "connections": 5, "latency": 2, "durable": 2, "cluster": 3, "exact": 2, "gap": 5, "apps": 33,
+		"oneslot": 3, "across": 1,
 	}
 	aimed := map[string]bool{}
 	for _, w := range workloads() {
-		stages := stagesOf(t, w)
+		stages := stagesOf(t, w, "-before", "earlier")
 		if len(stages) != want[w.name] {
 			t.Errorf("%s has %d stages, want %d", w.name, len(stages), want[w.name])
 		}
 		for name, st := range stages {
-			if len(st.subjects) < 2 && name != "one queue" || st.subjects[0].name != "rldb" || st.prepare == nil {
+			if len(st.subjects) < 2 && name != "one queue" && name != "two hot keys" || st.subjects[0].name != "rldb" || st.prepare == nil {
 				t.Errorf("%s, %s: %+v", w.name, name, st)
 			}
 			for _, s := range st.subjects {
