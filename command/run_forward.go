@@ -130,7 +130,8 @@ func (c *call) takeResult(msg *message) (f datatype.WaitFor, waits bool) {
 	c.Failed = msg.flag()
 	c.hits = int32(msg.number())
 	c.misses = int32(msg.number())
-	c.versions, c.sighting = c.versions[:0], 0
+	c.versions = c.versions[:0]
+	c.sighting = replica.InLog // a leader of version 0.2.0 does not say more
 	for i := range msg.upTo(len(c.Keys)) {
 		if c.row.has(readonly) {
 			c.sighting = replica.Sighting(msg.number())

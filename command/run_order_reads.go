@@ -81,7 +81,7 @@ func (x *started) found() {
 func (x *started) finding() finding {
 	f := finding{x.call.sighting, x.read.seen}
 	coversAll := x.txn.Len() == 1 || x.split != nil && x.split.keys != nil // otherwise it is that of the newest key
-	if f.sighting != 0 && f.sighting == x.read.previous.sighting && coversAll {
+	if f.sighting.Same(x.read.previous.sighting) && coversAll {
 		return x.read.previous
 	}
 	return f

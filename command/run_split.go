@@ -272,7 +272,7 @@ func (x *started) takePiece(p *started) {
 		case cmd.failed && s.failure == nil:
 			s.failure = reply
 		case s.round == verifyRound:
-			s.changed = s.changed || (k.sighting.Logged() || found[i].sighting.Logged()) && k.sighting != found[i].sighting
+			s.changed = s.changed || (k.sighting.Logged() || found[i].sighting.Logged()) && !k.sighting.Same(found[i].sighting)
 		default:
 			k.reply, k.sighting, k.hits = reply, found[i].sighting, cmd.hits
 			s.horizon = max(s.horizon, found[i].horizon(x.read.old))
