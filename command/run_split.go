@@ -18,8 +18,7 @@ import (
 //	MSET, WATCH          one round
 //	MGET, EXISTS, TOUCH  one round, and a second one if a key is logged. If a logged key has changed between them, the
 //	                     command runs whole, because the first round may have seen half of a transaction
-//	DEL, UNLINK          a round of EXISTS. If a key is logged, the command runs whole. Otherwise a second round deletes
-//	                     the keys that exist
+//	DEL, UNLINK          a round of EXISTS. If a key exists or is logged, the command runs whole
 
 // maxWave is the number of keys of a split command that are under way at the same time.
 const maxWave = 8 * coordinator.MaxParts
@@ -97,15 +96,12 @@ func (x *started) beginSplit() {
 // beginRound chooses the keys of a round. Those that this node owns come first, because only they share messages.
 func (x *started) beginRound(r round) {
 	s, view := x.split, x.call.view
-	onlyFound := r == applyRound && s.keys[0].reply != nil // a round of EXISTS has run
 	var others []int
 	s.round, s.todo = r, nil
 	for i := range s.keys {
-		switch {
-		case onlyFound && s.keys[i].hits == 0:
-		case view == nil || view.owned.Has(x.txn.KeyAt(i).Slot):
+		if view == nil || view.owned.Has(x.txn.KeyAt(i).Slot) {
 			s.todo = append(s.todo, i)
-		default:
+		} else {
 			others = append(others, i)
 		}
 	}
@@ -234,6 +230,7 @@ func (s *split) sighting() replica.Sighting {
 // nextRound returns the round of the next wave. ok is false if the command has ended.
 func (s *split) nextRound(r *row) (next round, ok bool) {
 	isLogged := func(k splitKey) bool { return k.sighting.Logged() }
+	mayExist := func(k splitKey) bool { return k.hits > 0 || isLogged(k) }
 	switch {
 	case s.failure != nil:
 		return 0, false
@@ -243,12 +240,10 @@ func (s *split) nextRound(r *row) (next round, ok bool) {
 		return s.round, true
 	case s.round != lookRound:
 		return 0, false
-	case !slices.ContainsFunc(s.keys, isLogged):
-		return applyRound, r.has(write)
 	case r.has(write):
-		return wholeRound, true
+		return wholeRound, slices.ContainsFunc(s.keys, mayExist)
 	}
-	return verifyRound, true
+	return verifyRound, slices.ContainsFunc(s.keys, isLogged)
 }
 
 // takePiece takes the results of a piece that has ended.
@@ -305,11 +300,7 @@ func (x *started) replySplit() {
 	case "exists", "touch":
 		c.W.Int(int64(c.hits))
 	case "del", "unlink":
-		deleted := 0
-		for _, k := range s.keys {
-			deleted += bit(string(k.reply) == ":1\r\n")
-		}
-		c.W.Int(int64(deleted))
+		c.W.Int(0)
 	case "mset":
 		c.W.OK()
 	} // WATCH replies in its after

@@ -15,6 +15,7 @@ func TestOneServerAcrossSlots(t *testing.T) {
 	t.Run("a job exists when it is popped", func(t *testing.T) { testJobBeforeQueue(t, nodes) })
 	t.Run("data is there with its flag", func(t *testing.T) { testDataBeforeFlag(t, nodes) })
 	t.Run("plain keys stay plain", func(t *testing.T) { testSplitStaysPlain(t, nodes) })
+	t.Run("a deletion is atomic", func(t *testing.T) { testDeletionIsAtomic(t, nodes) })
 	t.Run("split commands", func(t *testing.T) { testSplitReplies(t, nodes, plainSplitCommands) })
 }
 
@@ -103,6 +104,26 @@ func testSplitStaysPlain(t *testing.T, nodes []*Node) {
 	}
 	c.want(2, "DEL", "cache:1", "cache:2", "cache:1", "no such key")
 	other.want(1, "EXISTS", "cache:1", "cache:2", "cache:3")
+}
+
+// testDeletionIsAtomic has two clients delete the same plain keys at once. One of them must delete all.
+func testDeletionIsAtomic(t *testing.T, nodes []*Node) {
+	const keys = 20
+	a, b := dialPlain(t, nodes[0]), dialPlain(t, nodes[1])
+	for round := range 10 {
+		mset, del := []string{"MSET"}, []string{"DEL"}
+		for i := range keys {
+			key := fmt.Sprint("doomed:", round, ":", i)
+			mset, del = append(mset, key, "v"), append(del, key)
+		}
+		a.want("OK", mset...)
+		a.send(del...)
+		b.send(del...)
+		first, second := numberIn(t, a.read()), numberIn(t, b.read())
+		if min(first, second) != 0 || max(first, second) != keys {
+			t.Fatalf("the clients have deleted %d and %d of %d keys", first, second, keys)
+		}
+	}
 }
 
 // plainSplitCommands need no sequencer while nobody else writes. Each # is a key.
