@@ -42,7 +42,7 @@ const (
 	askLife       question = 6
 	askInvalidate question = 7
 	askNumbering  question = 8 // see databases_members.go
-	askHold       question = 9 // see databases_swap.go
+	askHold       question = 9 // see keyspace_lock.go
 
 	askEntries     question = 32 // see shared_code.go
 	askPull        question = 33

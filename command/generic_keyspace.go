@@ -97,6 +97,10 @@ func cmdFlush(c *call) {
 		c.Fail(datatype.ErrSyntax)
 		return
 	}
+	if c.coversCluster() && c.InScript {
+		c.flushInGroup()
+		return
+	}
 	if c.coversCluster() {
 		srv, first, last := c.srv, c.Database, c.Database
 		if c.row.full == "flushall" {

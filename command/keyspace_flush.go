@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/coordinator"
 	"github.com/rldb/rldb/replication/holdings"
 	"github.com/rldb/rldb/replication/replica"
@@ -140,4 +142,43 @@ func (s *Server) clearIn(database uint8, slots []uint16) (int64, error) {
 		return s.coordinator.ClearDatabase(database)
 	}
 	return 0, nil
+}
+
+var errFlushKeys = &coordinator.Error{
+	Text: fmt.Sprintf("ERR a script in a cluster can flush %d keys, and there are more; no key was deleted", maxListed)}
+
+// flushInGroup is cmdFlush for a script with forward all. It deletes the keys in the script's transaction.
+func (c *call) flushInGroup() {
+	t := c.Txn
+	if !t.Span() {
+		return
+	}
+	keys := keyLocker{srv: c.srv, txn: t, tooMany: errFlushKeys}
+	for number := range uint8(replica.Databases) {
+		if d := c.cl.numbering().stored(number); c.flushes(d) {
+			keys.databases = append(keys.databases, d)
+		}
+	}
+	err := keys.lockAll()
+	if t.Again() {
+		return
+	}
+	if err != nil {
+		c.Fail(storeError(err))
+		return
+	}
+	for _, i := range keys.locked {
+		if t.Type(i) != record.String { // clients may wait for it
+			t.Mark(i)
+		}
+		if t.Exists(i) || t.Corrupt(i) {
+			t.Delete(i)
+		}
+	}
+	c.W.OK()
+}
+
+// flushes reports whether FLUSHALL or FLUSHDB empties a database.
+func (c *call) flushes(database uint8) bool {
+	return c.row.full == "flushall" || database == c.Database
 }

@@ -37,6 +37,9 @@ const (
 // coversCluster reports whether a command on all keys means those of the whole cluster. One that another node has
 // forwarded means those of this node. A spread database is always shown whole.
 func (c *call) coversCluster() bool {
+	if c.seesNoKeys {
+		return false
+	}
 	return c.srv.holder != nil && (c.srv.Settings().ForwardAll || replica.IsSpread(c.Database)) && (c.forwarded == nil || c.InScript)
 }
 

@@ -44,6 +44,8 @@ type call struct {
 
 	hits, misses int32 // keys that a readonly command found and did not find
 
+	seesNoKeys bool // the script that calls it has flushed the database, which the store does not show yet
+
 	called    *called // by the script that the command runs; nil if it runs none
 	scriptEnd error   // by which SCRIPT KILL or its time limit has ended the script, which must not run again; may be nil
 }

@@ -60,6 +60,8 @@ type interpreter struct {
 	database uint8 // the one that the script uses
 	messages []publication
 	handed   int64 // bytes of the words of its writes and messages
+
+	flushed [replica.Databases]bool // the databases that it has emptied in a group, by the result of replica.Unspread
 }
 
 func newInterpreter() *interpreter {
@@ -119,6 +121,7 @@ func (x *interpreter) prepare(c *call, s *script, n int) {
 	x.outer, x.only, x.allowOOM = c, s.rules.readOnly || c.row.has(readonly), s.rules.allowOOM
 	x.wrote.Store(false)
 	x.handed = 0
+	clear(x.flushed[:])
 	x.database, x.tracked = c.Database, false
 	x.began, x.name = c.Wall, s.function
 	x.run = lua.Run{Script: s.code, Function: s.function, Keys: c.Args[3 : 3+n], Args: c.Args[3+n:], Host: x, Out: c.W,

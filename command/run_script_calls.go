@@ -8,6 +8,7 @@ import (
 
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/lua"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -200,10 +201,16 @@ func (x *interpreter) callWithoutKeys() error {
 			c.W.OK()
 		}
 		return nil
-	case c.asksMembers() && c.Txn.Replicated():
+	case (c.row.full == "flushall" || c.row.full == "flushdb") && c.hasOneServer():
+		return x.flush()
+	case c.row.has(readonly) && x.flushed[replica.Unspread(c.Database)]:
+		c.seesNoKeys = true
+		c.row.run(c)
+		return nil
+	case c.runsInLog() && c.Txn.Replicated():
 		c.Txn.NeedLog()
 		return errAgain
-	case c.srv.coordinator != nil && !c.row.has(anywhere) && !c.asksMembers() &&
+	case c.srv.coordinator != nil && !c.row.has(anywhere) && !c.runsInLog() &&
 		(c.Database == 0 || !c.row.has(readonly) || !c.Txn.Logged()):
 		c.Fail("ERR a script in a cluster cannot call '" + c.row.full + "'")
 		return nil
@@ -214,10 +221,28 @@ func (x *interpreter) callWithoutKeys() error {
 	return errLeaving
 }
 
-// asksMembers reports whether a command of a script reads what all members have.
-func (c *call) asksMembers() bool {
-	if c.row.full == "pubsub|channels" || c.row.full == "pubsub|shardchannels" {
-		return c.coversCluster() && c.srv.Settings().ForwardAll && c.Txn.Len() > 0
+// flush runs FLUSHALL or FLUSHDB with forward all.
+func (x *interpreter) flush() error {
+	c := &x.call
+	err := x.decide()
+	for number := range uint8(replica.Databases) {
+		if d := c.cl.numbering().stored(number); !c.Failed && c.flushes(d) {
+			x.flushed[replica.Unspread(d)] = true
+		}
+	}
+	return err
+}
+
+// hasOneServer reports whether a script runs in a cluster with forward all.
+func (c *call) hasOneServer() bool {
+	return c.coversCluster() && c.srv.Settings().ForwardAll && c.Txn.Len() > 0
+}
+
+// runsInLog reports whether a script in a cluster may call a command without keys that asks all members, or takes long.
+func (c *call) runsInLog() bool {
+	switch c.row.full {
+	case "pubsub|channels", "pubsub|shardchannels", "memory|stats", "memory|doctor", "pfselftest":
+		return c.hasOneServer()
 	}
 	return (c.row.has(readonly) || c.row.full == "info") && c.coversCluster() && c.Txn.Len() > 0
 }

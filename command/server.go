@@ -168,7 +168,7 @@ type Server struct {
 	pause    pause
 	starting pause // until the first view of the cluster is set
 	seeking  pause // while this node looks for its cluster
-	swapping pause // while SWAPDB lists the keys for the last time
+	swapping pause // while a keyLocker lists the keys for the last time
 	admin    adminState
 
 	numbers    atomic.Uint32 // a numbering

@@ -311,6 +311,9 @@ const seekTimeout = 2 * time.Second
 // slots returns the slots whose keys this node shows: those whose primary it is, or the connection's
 // database if that is not 0, or if there is no cluster. A client can add up the results of all primaries.
 func (c *call) slots() *replica.SlotSet {
+	if c.seesNoKeys {
+		return new(replica.SlotSet)
+	}
 	if c.view == nil || c.Database != 0 {
 		return replica.Database(c.Database)
 	}
