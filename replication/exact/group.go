@@ -22,8 +22,6 @@ const (
 	MaxFetched = 512 << 20
 	// One request names up to fetchKeys entries, and more than one only within batchBytes.
 	fetchKeys = 1024
-	// lockWaitTicks is how long a group waits for a lock, unless one of its jobs has been set aside before.
-	lockWaitTicks = 3
 	// maxReruns is how often a job runs again because it has met a slot whose time is later than its own.
 	maxReruns = 3
 )
@@ -40,28 +38,20 @@ type group struct {
 	written []uint16         // the slots that may have an intent
 	fetched int              // bytes
 	latest  int64            // the latest time that a locked slot has used, in Unix ms
-	patient bool             // it waits for its locks as long as it takes
 	broken  bool             // the attempt has failed, and the next one may succeed
 }
 
 // lock is what a group knows of a slot.
 type lock struct {
 	granted bool
-	err     error  // fails the jobs that use the slot
-	aside   []*Job // that wait until the slot is free, if it was too busy
-	keys    int    // the most entries of the next request
+	err     error // fails the jobs that use the slot
+	keys    int   // the most entries of the next request
 }
-
-// busySlot is the error of a slot that has not granted its lock in time.
-type busySlot struct{ *lock }
-
-func (busySlot) Error() string { return "exact: the slot is busy" }
 
 func (l *Log) newGroup(t task.Tasks, term slotlog.Term, jobs []*Job) *group {
 	q := &l.sequencer
 	q.last = max(q.last+1, uint64(l.o.Store.Clock().Report())) // so that no ID returns if the terms begin again
-	g := &group{l: l, t: t, id: slotlog.Group{Term: term, N: q.last}, jobs: jobs}
-	g.slots, g.patient = map[uint16]*lock{}, slices.ContainsFunc(jobs, func(j *Job) bool { return j.patient })
+	g := &group{l: l, t: t, id: slotlog.Group{Term: term, N: q.last}, jobs: jobs, slots: map[uint16]*lock{}}
 	g.draft = l.logged.NewDraft(g, MaxChanges, q.hot)
 	return g
 }
@@ -72,7 +62,6 @@ func (g *group) run() bool {
 	running.Store(&g.id)
 	defer running.Store(nil)
 	g.decide()
-	g.leaveBusySlots()
 	if g.broken || !g.prepare() {
 		return false
 	}
@@ -97,12 +86,9 @@ func (g *group) decide() {
 			return
 		}
 		err := g.decideOne(j)
-		busy, isBusy := err.(busySlot)
 		switch {
 		case err == nil || g.broken:
 			g.jobs = append(g.jobs, j)
-		case isBusy:
-			busy.aside = append(busy.aside, j)
 		case i > 0 && (err == replica.ErrDraftFull || err == errFetched): // it may fit into the next group
 			g.l.spanning.putBack(all[i:])
 			return
@@ -116,27 +102,12 @@ func (g *group) decide() {
 
 // failJob ends a job. If the keys of other jobs may have caused the error, the job gets a group of its own instead.
 func (g *group) failJob(j *Job, err error, hasOthers bool) {
-	if !hasOthers || err == ErrNoMajority || err == errLate {
+	if _, busy := err.(busySlot); busy || !hasOthers || err == ErrNoMajority || err == errLate {
 		j.end(err)
 		return
 	}
 	j.alone = true
 	g.l.spanning.putBack([]*Job{j})
-}
-
-// leaveBusySlots withdraws the requests for locks that were not granted in time. A leader confirms that when its slot is free.
-// Only then do the jobs of that slot wait for the sequencer again, so they keep no other slot locked meanwhile.
-func (g *group) leaveBusySlots() {
-	for _, slot := range g.slotsWith(func(x *lock) bool { return x.err == error(busySlot{x}) }) {
-		l, jobs := g.l, g.slots[slot].aside
-		l.inline(func(t task.Tasks) {
-			l.finishAll(t, []uint16{slot}, g.id, slotlog.Aborted)
-			for _, j := range jobs {
-				j.patient = true // otherwise a slot that is always busy would starve it
-			}
-			l.spanning.putBack(jobs)
-		})
-	}
 }
 
 // slotsWith returns the slots whose locks meet a condition, in ascending order.
@@ -177,10 +148,11 @@ func (g *group) Fetch(keys []engine.Key) {
 		jobs := make([]*Job, len(slots))
 		callAll(g.t, len(slots), func(i int, done func(error)) {
 			jobs[i] = g.request(slots[i], wanted[slots[i]])
-			if jobs[i].op == opLock && !g.patient {
-				done = g.l.orAfter(lockWaitTicks, busySlot{g.slots[slots[i]]}, done)
+			if jobs[i].op == opLock {
+				g.l.lock(slots[i], jobs[i], lockWaitTicks+max(len(slots), len(g.slots))/maxCalls, done)
+			} else {
+				g.l.call(slots[i], jobs[i], done)
 			}
-			g.l.call(slots[i], jobs[i], done)
 		}, func(i int, err error) bool {
 			slot := slots[i]
 			n := g.take(slot, jobs[i], err)

@@ -104,7 +104,7 @@ type Job struct {
 	moves   int   // how often keys were moved for it
 	damaged bool  // a run has met a damaged entry
 	alone   bool  // it needs a group of its own
-	patient bool  // its group waits for a busy slot
+	asides  uint8 // how often it has waited for a busy slot
 
 	// Set when it has run.
 	seq     uint64
@@ -185,6 +185,9 @@ func (j *Job) end(err error) {
 	l := j.s.l
 	if err == ErrSpans && j.Batch == nil && !j.s.spans() {
 		j.widen()
+		return
+	}
+	if err != nil && j.Batch == nil && j.s.spans() && j.setAside(err) {
 		return
 	}
 	j.s.report(j, Ended, err)

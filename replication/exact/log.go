@@ -153,6 +153,7 @@ type Log struct {
 
 	spanning  slot // the jobs on several slots: see sequencer.go
 	sequencer sequencer
+	busy      busySlots
 
 	ctx                context.Context // ends with Close
 	cancel             context.CancelFunc
@@ -186,6 +187,7 @@ func New(o Options) *Log {
 	}
 	l.spanning.l, l.spanning.n = l, slotlog.SequencerSlot
 	l.sequencer.hot = replica.HotPages{}
+	l.busy.probed, l.busy.slow = map[uint16][]*Job{}, map[uint16]bool{}
 	if o.Changed == nil {
 		l.o.Changed = func([]engine.Key) {}
 	}
