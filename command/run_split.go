@@ -18,10 +18,14 @@ import (
 //	MSET, WATCH          one round
 //	MGET, EXISTS, TOUCH  one round, and a second one if a key is logged. If a logged key has changed between them, the
 //	                     command runs whole, because the first round may have seen half of a transaction
-//	DEL, UNLINK          a round of EXISTS. If a key exists or is logged, the command runs whole
+//	DEL, UNLINK          a round of EXISTS. If a key exists or is logged, the command runs whole. But in a purge of plain
+//	                     keys, a second round deletes those that exist
 
 // maxWave is the number of keys of a split command that are under way at the same time.
 const maxWave = 8 * coordinator.MaxParts
+
+// purgeKeys is the number of keys above which a deletion is a purge. As one transaction, it would hold many slots for long.
+const purgeKeys = 1024
 
 // round is a pass over the keys of a split command.
 type round uint8
@@ -96,12 +100,15 @@ func (x *started) beginSplit() {
 // beginRound chooses the keys of a round. Those that this node owns come first, because only they share messages.
 func (x *started) beginRound(r round) {
 	s, view := x.split, x.call.view
+	onlyFound := r == applyRound && s.keys[0].reply != nil // a round of EXISTS has run
 	var others []int
 	s.round, s.todo = r, nil
 	for i := range s.keys {
-		if view == nil || view.owned.Has(x.txn.KeyAt(i).Slot) {
+		switch {
+		case onlyFound && s.keys[i].hits == 0:
+		case view == nil || view.owned.Has(x.txn.KeyAt(i).Slot):
 			s.todo = append(s.todo, i)
-		} else {
+		default:
 			others = append(others, i)
 		}
 	}
@@ -230,7 +237,7 @@ func (s *split) sighting() replica.Sighting {
 // nextRound returns the round of the next wave. ok is false if the command has ended.
 func (s *split) nextRound(r *row) (next round, ok bool) {
 	isLogged := func(k splitKey) bool { return k.sighting.Logged() }
-	mayExist := func(k splitKey) bool { return k.hits > 0 || isLogged(k) }
+	exists := func(k splitKey) bool { return k.hits > 0 }
 	switch {
 	case s.failure != nil:
 		return 0, false
@@ -240,10 +247,14 @@ func (s *split) nextRound(r *row) (next round, ok bool) {
 		return s.round, true
 	case s.round != lookRound:
 		return 0, false
-	case r.has(write):
-		return wholeRound, slices.ContainsFunc(s.keys, mayExist)
+	case !r.has(write):
+		return verifyRound, slices.ContainsFunc(s.keys, isLogged)
+	case slices.ContainsFunc(s.keys, isLogged):
+		return wholeRound, true
+	case len(s.keys) > purgeKeys:
+		return applyRound, true
 	}
-	return verifyRound, slices.ContainsFunc(s.keys, isLogged)
+	return wholeRound, slices.ContainsFunc(s.keys, exists)
 }
 
 // takePiece takes the results of a piece that has ended.
@@ -300,7 +311,11 @@ func (x *started) replySplit() {
 	case "exists", "touch":
 		c.W.Int(int64(c.hits))
 	case "del", "unlink":
-		c.W.Int(0)
+		deleted := 0
+		for _, k := range s.keys {
+			deleted += bit(string(k.reply) == ":1\r\n")
+		}
+		c.W.Int(int64(deleted))
 	case "mset":
 		c.W.OK()
 	} // WATCH replies in its after

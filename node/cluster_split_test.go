@@ -83,7 +83,7 @@ func sumOf(t *testing.T, nodes []*Node, name string) (sum int) {
 
 // testSplitStaysPlain writes and reads more keys than one wave has, and checks that no log has run a command.
 func testSplitStaysPlain(t *testing.T, nodes []*Node) {
-	const keys = 600
+	const keys = 1100
 	mset, mget, exists := []string{"MSET"}, []string{"MGET"}, []string{"EXISTS"}
 	var want []any
 	for i := range keys {
@@ -104,6 +104,13 @@ func testSplitStaysPlain(t *testing.T, nodes []*Node) {
 	}
 	c.want(2, "DEL", "cache:1", "cache:2", "cache:1", "no such key")
 	other.want(1, "EXISTS", "cache:1", "cache:2", "cache:3")
+
+	before = sumOf(t, nodes, "rldb_groups")
+	c.want(keys-3, append([]string{"DEL", "no such key"}, exists[4:]...)...)
+	other.want(1, exists...)
+	if groups := sumOf(t, nodes, "rldb_groups") - before; groups != 0 {
+		t.Errorf("a purge has taken %d groups", groups)
+	}
 }
 
 // testDeletionIsAtomic has two clients delete the same plain keys at once. One of them must delete all.
