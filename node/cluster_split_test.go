@@ -106,11 +106,11 @@ func testSplitStaysPlain(t *testing.T, nodes []*Node) {
 	other.want(1, "EXISTS", "cache:1", "cache:2", "cache:3")
 
 	before = sumOf(t, nodes, "rldb_groups")
-	c.want(keys-3, append([]string{"DEL", "no such key"}, exists[4:]...)...)
-	other.want(1, exists...)
+	c.want(keys-3, append([]string{"DEL", "never used"}, exists[4:]...)...)
 	if groups := sumOf(t, nodes, "rldb_groups") - before; groups != 0 {
 		t.Errorf("a purge has taken %d groups", groups)
 	}
+	other.want(1, exists...)
 }
 
 // testDeletionIsAtomic has two clients delete the same plain keys at once. One of them must delete all.
