@@ -150,6 +150,8 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 	var again []*Job
 	for i, j := range jobs {
 		switch {
+		case r.lost && i < r.sent && j.readsBefore(jobs[i+1:r.sent]):
+			j.end(errReadLost)
 		case i >= r.sent, r.refused(i), r.lost && !j.writes && j.op != opDelete: // a late deletion could remove a new value
 			again = append(again, j)
 		default:
@@ -178,6 +180,17 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 	x := s.pause(&s.forwarding)
 	s.mu.Unlock()
 	x.begin()
+}
+
+// errReadLost ends a read that cannot be sent again, because it might see a later write of its own connection.
+var errReadLost = &Error{"TRYAGAIN the answer to the read was lost; nothing was applied"}
+
+// readsBefore reports whether a job only reads, and one of some later jobs is a write of the same connection.
+func (j *Job) readsBefore(later []*Job) bool {
+	if j.op != opCommand || j.writes || j.Txn.Origin == 0 {
+		return false
+	}
+	return slices.ContainsFunc(later, func(x *Job) bool { return x.writes && x.Txn.Origin == j.Txn.Origin })
 }
 
 // redirected notes that an owner has not run jobs. via is the one that it has named instead, or zero.
