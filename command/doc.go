@@ -23,7 +23,8 @@
 //  3. Series (run_batch_series.go): in a cluster, consecutive exact commands of a pipeline in slots that this node leads.
 //     They run at once, and their replies wait for the other owners.
 //  4. Slot batch (run_batch_slot.go): in a cluster, consecutive simple read-modify-writes of a pipeline in one slot. They
-//     are one write of the slot's log. If one fails, each is decided by itself within that write.
+//     are one write of the slot's log. If one fails, each is decided by itself within that write. A long run of them
+//     in many slots may go to the sequencer as one batch (run_batch_sequenced.go), before way 3 is tried.
 //  5. Multi-slot batch (run_batch_multislot.go): in a cluster, consecutive simple commands of one kind in any slots of
 //     database 0. They share the messages to other nodes. A command that needs more goes on by itself, as in way 7.
 //  6. At once (worker.onKeys): on a standalone node, in the connection's turn. If the command would wait for a lock or a

@@ -7,8 +7,8 @@ import (
 	"github.com/rldb/rldb/resp"
 )
 
-// batch is several simple commands that the coordinator gets as one request. It is a slot batch or a multi-slot batch.
-// Either may be a cross-client batch.
+// batch is several simple commands that the coordinator gets as one request. It is a slot batch, a multi-slot batch or a
+// sequenced batch. The first two may be cross-client batches.
 type batch struct {
 	commands  []batchCommand
 	words     [][]byte      // of all of them
@@ -16,6 +16,8 @@ type batch struct {
 	expected  [][]byte      // memory for expect
 	multiSlot multiSlotKind // notMultiSlot in a slot batch
 	touch     bool          // the commands of a multi-slot batch count as accesses
+
+	mostEntries int // the bound of replica.Txn.DraftEntries while the commands run
 }
 
 // batchCommand is a command of a batch.
@@ -65,6 +67,9 @@ func (b *batch) add(r *row, args [][]byte, k *engine.Key) {
 
 // claim adds the keys to the call's transaction.
 func (b *batch) claim(c *call) {
+	if b.multiSlot == sequenced { // WAIT follows the slot of the first key, and must follow the last write
+		c.Txn.Key(b.keyOf(len(b.commands)-1, c.Database))
+	}
 	for i := range b.commands {
 		cmd := &b.commands[i]
 		c.pos, c.Keys = append(c.pos, cmd.from+cmd.row.first), append(c.Keys, c.Txn.Key(b.keyOf(i, c.Database)))

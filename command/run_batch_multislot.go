@@ -22,6 +22,7 @@ const (
 	plainRead
 	plainWrite
 	exactWrite
+	sequenced // not a multi-slot batch, and no command has this kind: see run_batch_sequenced.go
 )
 
 // classify sets the kind of command i, which has one key, unless that is above most. Plain commands on a key that occurs
@@ -184,8 +185,11 @@ func (x *started) endParts() {
 	if x.parts.all == nil {
 		return
 	}
-	if 4*len(x.parts.all) > x.Len() && x.read.reruns == 0 {
-		x.call.cl.inflight.unbatched = unbatchedCommands
+	switch f := &x.call.cl.inflight; {
+	case x.call.isSequenced():
+		f.unsequenced = unsequencedCommands
+	case 4*len(x.parts.all) > x.Len() && x.read.reruns == 0:
+		f.unbatched = unbatchedCommands
 	}
 	x.takeParts()
 }

@@ -19,10 +19,12 @@ import (
 // only local batches, because in a cluster a command's time is mostly that of its messages.
 
 // unobserved reports whether no other client could tell that commands run in a batch.
-func (w *worker) unobserved() bool {
+func (w *worker) unobserved() bool { return w.srv.waits.awaited.Load() == 0 && w.unmonitored() }
+
+// unmonitored is unobserved without the clients that wait for elements.
+func (w *worker) unmonitored() bool {
 	s := w.srv
-	return s.waits.awaited.Load() == 0 && !s.monitors.any() && s.pause.kind.Load() == int32(pauseNothing) &&
-		s.Settings().Events == ""
+	return !s.monitors.any() && s.pause.kind.Load() == int32(pauseNothing) && s.Settings().Events == ""
 }
 
 // localBatchTime is longer than a local batch usually takes. If the slow log wants shorter times, each command runs by
@@ -40,6 +42,12 @@ func (w *worker) mayBatchLocally(c *call) bool {
 func (w *worker) mayBatchInCluster(c *call) bool {
 	return !c.tracks && !c.cl.caching && c.s.Replies() && w.unobserved() &&
 		(c.row.has(readonly) || !w.srv.Settings().evicts())
+}
+
+// mayBatchAtSequencer reports whether the client's commands may be a sequenced batch, if nobody waits for their keys.
+func (w *worker) mayBatchAtSequencer(c *call) bool {
+	set := w.srv.Settings()
+	return set.ForwardAll && !set.evicts() && c.cl.tracker.Load() == nil && c.s.Replies() && w.unmonitored() && w.srv.coordinator.Logs()
 }
 
 // multiSlotLimit returns the greatest kind of multi-slot batch that the next n commands of a client may form.

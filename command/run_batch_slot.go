@@ -41,10 +41,11 @@ func (w *worker) gatherInSlot(c *call) {
 	}
 }
 
-// decide runs the commands. They share the open collections, unless one of them fails.
-func (b *batch) decide(c *call, t *replica.Txn) {
+// decide runs the commands. They share the open collections, unless one of them fails. After an error, the transaction must
+// be abandoned.
+func (b *batch) decide(c *call, t *replica.Txn) error {
 	row, args := c.row, c.Args
-	b.keys = c.Keys
+	b.keys, b.mostEntries = c.Keys, t.DraftEntries()+len(b.commands)/commandsPerPage
 	defer func() {
 		c.row = row
 		c.Args = args
@@ -55,13 +56,16 @@ func (b *batch) decide(c *call, t *replica.Txn) {
 	if t.Logged() && t.Writes() {
 		c.followTime(t)
 		if b.runShared(c, t) || t.Again() {
-			return
+			return nil
 		}
 		t.Revert()
 		c.W.Truncate(0)
 		c.InBatch = false
 	}
 	for i := 0; i < len(b.commands) && !t.Again(); i++ {
+		if t.DraftEntries() > b.mostEntries {
+			return errManyPages
+		}
 		cmd := b.next(c, i)
 		c.Failed, c.hits, c.misses = false, 0, 0
 		c.decide(t)
@@ -70,10 +74,11 @@ func (b *batch) decide(c *call, t *replica.Txn) {
 		cmd.hits = c.hits
 		cmd.misses = c.misses
 	}
+	return nil
 }
 
 // runShared runs the commands, and stores a collection only after the last consecutive one that uses it. It returns
-// false if one has failed.
+// false if one has failed, or if the sequencer has fetched too many pages.
 func (b *batch) runShared(c *call, t *replica.Txn) (ok bool) {
 	c.Opened, c.InBatch = c.Opened[:0], true
 	for i, inRow := 0, 0; i < len(b.commands); i, inRow = i+1, inRow+1 {
@@ -91,7 +96,7 @@ func (b *batch) runShared(c *call, t *replica.Txn) (ok bool) {
 			c.store()
 			c.Opened, inRow = c.Opened[:0], -1
 		}
-		if c.Failed {
+		if c.Failed || t.DraftEntries() > b.mostEntries {
 			return false
 		}
 	}
@@ -134,7 +139,7 @@ func (b *batch) read(s *Server, database uint8, msg *message) {
 			r = s.rowOf(args)
 		}
 		last = args
-		if r == nil || !r.oneKey() || !r.has(batchable) {
+		if r == nil || !r.oneKey() || !r.any(anyBatchable) {
 			msg.bad = true
 			continue
 		}

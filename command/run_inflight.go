@@ -45,16 +45,19 @@ func (s *Server) overlapOf(r *row) overlapKind {
 // The exception is a write that reads the key and follows one that does not. A command with a single
 // key need not stall the session while it waits: see toFollow.
 type inflight struct {
-	kind      overlapKind // of all of them, on a standalone node
-	keys      []pendingKey
-	order     order
-	reply     int    // size of the largest recent reply
-	unbatched int    // commands that must not begin a multi-slot batch
-	noSeries  int    // commands that must not begin a series
-	alone     int    // commands that must not be in a cross-client batch
-	inRound   bool   // the only one is in a cross-client batch, which all others wait for
-	queued    bool   // the session's next command waits for all running commands,
-	waitFor   uint64 // or only for those on the key with this hash, if it is not 0
+	kind        overlapKind // of all of them, on a standalone node
+	keys        []pendingKey
+	order       order
+	growing     *started // the sequenced batch that has not started yet, or nil
+	reply       int      // size of the largest recent reply
+	unbatched   int      // commands that must not begin a multi-slot batch
+	noSeries    int      // commands that must not begin a series
+	unsequenced int      // commands that must not begin a sequenced batch
+	counted     bool     // the client counts in Server.pipelines
+	alone       int      // commands that must not be in a cross-client batch
+	inRound     bool     // the only one is in a cross-client batch, which all others wait for
+	queued      bool     // the session's next command waits for all running commands,
+	waitFor     uint64   // or only for those on the key with this hash, if it is not 0
 }
 
 // pendingKey is a key of a running command.
@@ -169,7 +172,7 @@ func (f *inflight) conflicts(hash uint64, kind overlapKind, overwrite bool) bool
 func (a *pendingKey) admits(kind overlapKind, overwrite bool) bool {
 	inOrder := kind == writing && a.kind == writing && (overwrite || !a.overwrite)
 	// The parts of a multi-slot batch may start late. Only the log of a slot keeps later commands behind them.
-	return inOrder && a.multiSlot != plainWrite && (a.multiSlot != exactWrite || !overwrite)
+	return inOrder && a.multiSlot != plainWrite && a.multiSlot != sequenced && (a.multiSlot != exactWrite || !overwrite)
 }
 
 // wait makes the session's next command wait for one key, or for all running commands if hash is 0.

@@ -107,6 +107,10 @@ func (w *worker) start(c *call, at turn) {
 		w.ahead.next += len(b.commands) - 1
 		c.cl.last.Store(b.commands[len(b.commands)-1].row)
 	}
+	if c.isSequenced() {
+		c.cl.inflight.growing = x
+		return
+	}
 	x.prepare()
 	if c.row.has(blocking) {
 		x.startBlocking()
@@ -153,7 +157,7 @@ func (x *started) prepare() {
 	c.inCluster(&x.request, x, x, c.flags())
 	x.request.Overwrite = c.row.isOverwrite(c.Args)
 	x.request.Skims = c.skims()
-	if c.batch != nil && c.batch.multiSlot != notMultiSlot {
+	if c.batch != nil && c.batch.multiSlot != notMultiSlot && !c.isSequenced() {
 		x.request.Parts = x
 		x.parts.open.Store(1)
 	}
@@ -323,11 +327,12 @@ func (c *call) decideAlone(t *replica.Txn) {
 func (c *call) decideLate(t *replica.Txn) error {
 	mark := c.W.Len()
 	err := c.srv.guarded(c.row.full, func() error {
-		if c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()) {
+		switch {
+		case c.row.has(denyoom) && c.srv.outOfMemory(t.Scratched()):
 			c.Fail(datatype.ErrOOM)
-		} else if c.batch != nil {
-			c.batch.decide(c, t)
-		} else {
+		case c.batch != nil:
+			return c.batch.decide(c, t)
+		default:
 			c.decide(t)
 		}
 		return nil
@@ -392,6 +397,9 @@ func (x *started) leave() {
 	if x.request.Parts != nil && x.parts.open.Add(-1) > 0 {
 		return
 	}
+	if x.call.isSequenced() && x.startNextPart() {
+		return
+	}
 	if x.whole != nil {
 		x.whole.pieceEnded()
 		return
@@ -422,6 +430,9 @@ func (x *started) finish() bool {
 		c.cl.complete(x, c.W.Len())
 	} else if c.row.has(readonly) { // it may have run alone because the size was unknown
 		c.cl.inflight.replied(c.W.Len())
+	}
+	if len(c.cl.inflight.keys) == 0 {
+		c.cl.countPipeline(w.srv, false)
 	}
 	if took := x.endedAt.Sub(x.startedAt); c.batch != nil {
 		c.batch.executed(c, took)

@@ -47,6 +47,7 @@ func (w *worker) Open(s *resp.Session) {
 func (w *worker) Close(s *resp.Session) {
 	cl := clientOf(s)
 	w.srv.clients.remove(cl)
+	cl.countPipeline(w.srv, false)
 	w.srv.hub.unsubscribeAll(cl)
 	w.srv.monitors.remove(cl)
 	w.srv.tracking.stop(cl)
@@ -59,9 +60,10 @@ func (w *worker) Close(s *resp.Session) {
 	w.srv.wakeAt(w.srv.waits.leave(cl), nil)
 }
 
-// Flush implements resp.Worker. It publishes the statistics of the batch, and returns the gate that
-// the session's replies must wait for, or nil.
+// Flush implements resp.Worker. It starts a sequenced batch that has been growing, publishes the statistics, and
+// returns the gate that the session's replies must wait for, or nil.
 func (w *worker) Flush(s *resp.Session) *resp.Gate {
+	clientOf(s).inflight.startSequenced()
 	now := w.now()
 	w.began = time.Time{}
 	w.noteChanges()
@@ -76,6 +78,9 @@ func (w *worker) Flush(s *resp.Session) *resp.Gate {
 // Do implements resp.Worker.
 func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	w.begin()
+	if cl := clientOf(s); cl.inflight.growing != nil && w.growSequenced(cl) {
+		return resp.Done
+	}
 	c := w.newCall(clientOf(s), args)
 	c.cl.renumber(w.srv.numbering())
 	c.W, c.Wall, c.Database = s.Writer(), w.now(), c.cl.database()
@@ -331,7 +336,7 @@ func (w *worker) onKeys(c *call) resp.Verdict {
 		return resp.Done
 	}
 	c.Now, c.Txn = w.srv.store.Now(c.Wall), w.txn
-	if w.srv.coordinator != nil {
+	if w.srv.coordinator != nil && !w.gatherSequenced(c) {
 		if w.runSeries(c) {
 			return resp.Done
 		}

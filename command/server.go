@@ -149,6 +149,7 @@ type Server struct {
 	inOrder     bool // of the store: see replica.Store.InOrder
 	background  background
 	inFlight    sync.WaitGroup // started transactions that have not ended
+	pipelines   atomic.Int32   // connections that run a long pipeline on many slots
 	commits     commits
 	waits       waits
 	// following returns the write that WAIT follows for a client. Tests replace it.
