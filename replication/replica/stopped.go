@@ -29,7 +29,7 @@ type StoppedKey struct {
 //
 // It holds the names of one slot in memory, or those of one database other than 0.
 func ReadStopped(r engine.Reader, now int64, visit func(*StoppedKey) error, report func(fault string)) error {
-	s := &stoppedStore{checker: checker{reader: r, report: report, order: inOrder}, now: now}
+	s := &stoppedStore{checker: checker{reader: withFinishes(r), report: report, order: inOrder}, now: now}
 	if err := s.readOrder(); err != nil {
 		report(fmt.Sprintf("keys may be in the wrong databases: %v", err))
 	}
@@ -146,7 +146,7 @@ func (s *stoppedStore) addNotices(slot uint16, keys map[string]entryKinds) error
 	return err
 }
 
-// checkComplete returns an error if a slot has half a copy of its log, or an intent.
+// checkComplete returns an error if a slot has half a copy of its log, or an intent whose fate is unknown.
 func (s *stoppedStore) checkComplete(slot uint16) error {
 	var incomplete uint64
 	err := s.reader.Each(slot, stateSpace, func(k engine.Key, m engine.Meta) {
