@@ -8,7 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/transfer"
 )
 
 // mentions checks that the reply to a command contains a text.
@@ -124,6 +127,10 @@ func TestDefaultDatabaseInCluster(t *testing.T) {
 	c := dialPlain(t, other)
 	c.await("the members warn of the new one", func() bool { return log.has(warning) })
 	c.await("it is ready", func() bool { return ready(append(nodes, other)) })
+	_, err = transfer.Connect(t.Context(), &redis.Options{Addr: other.Addr()})
+	if err == nil || !strings.Contains(err.Error(), "give all members the same value") {
+		t.Errorf("a back-up of members that differ begins with the error %v", err)
+	}
 	c.want("OK", "SELECT", "3")
 	c.want("2", "EVAL", "redis.call('select', 3) return redis.call('get', 'b')", "0")
 	for _, n := range nodes {

@@ -168,7 +168,7 @@ func (m *mirror) plan(c *command, keys []place) {
 	if c.inexact() && len(keys) == 0 {
 		m.report.fault(m.database, nil, c.name+" was left out, because it names no keys")
 	}
-	if c.inexact() || slices.ContainsFunc(keys, unsure) {
+	if c.inexact() || slices.ContainsFunc(keys, unsure) || m.to.takesApart(keys) {
 		m.distrust(keys)
 		return
 	}
@@ -280,7 +280,14 @@ func (m *mirror) everywhere(c *command) error {
 	if flushes { // the copies are deleted, so no command must be left out
 		maps.DeleteFunc(m.ahead, func(p place, _ int64) bool { return c.name == "FLUSHALL" || p.database == database })
 	}
-	_, err := m.to.everywhere(m.ctx, database, c.args()...)
+	var err error
+	if c.name == "FUNCTION" && m.to.sharesCode { // a second member would find the library loaded, or deleted
+		o := &op{args: c.args()}
+		err = m.to.do(m.ctx, []*op{o})
+		err = cmp.Or(err, o.err)
+	} else {
+		_, err = m.to.everywhere(m.ctx, database, c.args()...)
+	}
 	if err != nil && !general(err) && !flushes {
 		m.report.fault(m.database, nil, c.name+" was left out: "+err.Error())
 		return nil

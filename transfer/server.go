@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Server struct {
 	members   []string // their addresses, sorted
 	primaries []string // of each slot
 	slots     map[int]uint16
+
+	sharesCode bool // the members have forward all, so each passes a change of the functions on
 }
 
 // endpoint is a database at an address.
@@ -61,6 +64,9 @@ func Connect(ctx context.Context, o *redis.Options) (*Server, error) {
 	info, err := s.client(o.Addr, 0).Info(ctx, "cluster").Result()
 	if err == nil && strings.Contains(info, "cluster_enabled:1") {
 		err = s.readMap(ctx, o.Addr)
+	}
+	if err == nil {
+		err = s.readSettings(ctx)
 	}
 	if err != nil {
 		s.Close()
@@ -122,6 +128,36 @@ func (s *Server) readMap(ctx context.Context, addr string) error {
 		return fmt.Errorf("CLUSTER NODES lists no member: %.100q", text)
 	}
 	s.members, s.primaries = members, primaries
+	return nil
+}
+
+// readSettings asks the members for the settings that decide where commands may go. It returns an error if they number the
+// databases differently, because keys would then be missed, or stored in two databases. A member that does not tell is left out.
+func (s *Server) readSettings(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	asked := make([][]*op, len(s.members))
+	var all sync.WaitGroup
+	for i, addr := range s.members {
+		c := s.client(addr, 0)
+		asked[i] = []*op{{args: []any{"CONFIG", "GET", "default-database"}}, {args: []any{"CONFIG", "GET", "forward"}}}
+		all.Go(func() { pipeline(ctx, c, asked[i]) })
+	}
+	all.Wait()
+	first, usual := "", ""
+	for i, ops := range asked {
+		if ops[0].err != nil {
+			continue
+		}
+		s.sharesCode = s.sharesCode || item(ops[1].reply, 1) == "all"
+		number := cmp.Or(as[string](item(ops[0].reply, 1)), "0") // 0.2.0 lacks the setting
+		if first == "" {
+			first, usual = s.members[i], number
+		}
+		if number != usual {
+			return fmt.Errorf("default-database is %s at %s and %s at %s: give all members the same value", usual, first, number, s.members[i])
+		}
+	}
 	return nil
 }
 
@@ -192,7 +228,7 @@ func (s *Server) addrOf(ctx context.Context, o *op, slot uint16) string {
 	if s.members == nil {
 		return s.options.Addr
 	}
-	if o.database != 0 { // all its keys are in one slot
+	if o.database != 0 { // all its keys are in one slot, or the node forwards them
 		if _, known := s.slots[o.database]; !known {
 			n, _ := s.client(s.members[0], o.database).ClusterKeySlot(ctx, "").Result() // any node would do
 			s.slots[o.database] = uint16(n) % ring.Slots
@@ -230,6 +266,13 @@ func (s *Server) send(ctx context.Context, ops []*op, ordered bool) {
 			s.doubted[place{o.database, string(o.key)}] = true
 		}
 	}
+}
+
+// takesApart reports whether send may reorder the commands on some keys, although it is told to keep their order.
+func (s *Server) takesApart(keys []place) bool {
+	return len(keys) > 1 && s.members != nil && slices.ContainsFunc(keys, func(p place) bool {
+		return p.database == 0 && ring.Slot([]byte(p.name)) != ring.Slot([]byte(keys[0].name))
+	})
 }
 
 // inDoubt reports whether a command that has ended with an error may still take effect.

@@ -24,6 +24,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rldb/rldb/rdb"
+	"github.com/rldb/rldb/ring"
 )
 
 // The integration tests move real data.
@@ -127,12 +128,19 @@ func TestPlan(t *testing.T) {
 		"RPOPLPUSH copied m":                        "[] [copied m]",
 		"MSET n 1 copied 2;DEL n m":                 "[SET DEL DEL] []",
 		"SORT n BY w* STORE n":                      "[] [n]",
+		"cluster;INCR m;RPOPLPUSH n m;INCR n":       "[INCR] [m n]",
+		"cluster;RPOPLPUSH n {n}m":                  "[RPOPLPUSH] []",
 		"merge;INCR known;INCR n":                   "[INCR] [n]",
 		"merge;SET n 1;INCR n;DEL known;INCR known": "[SET INCR DEL] [known]",
 	} {
 		m := &mirror{seed: maphash.MakeSeed(), expiries: map[uint64]int64{}, stale: map[place]bool{}, ahead: map[place]int64{{0, "copied"}: 99}}
 		m.specs, m.offset = keySpecs{"RPOPLPUSH": {1, 2, 1, false}}, 1
 		commands, m.merges = strings.CutPrefix(commands, "merge;")
+		commands, inCluster := strings.CutPrefix(commands, "cluster;")
+		m.to = newServer(nil)
+		if inCluster {
+			m.to.members = []string{"member"}
+		}
 		m.expires(place{0, "old"}, now())
 		m.expires(place{0, "known"}, 0)
 		for text := range strings.SplitSeq(commands, ";") {
@@ -193,6 +201,19 @@ func TestExpiredKeyOfASource(t *testing.T) {
 	})
 	if err != nil || !slices.Contains(sent, "SET") || slices.Contains(sent, "DEL") {
 		t.Errorf("%q were sent, %v", sent, err)
+	}
+}
+
+// TestFunctionsGoToOneMember: members with forward all pass a change on, so a second one would refuse it.
+func TestFunctionsGoToOneMember(t *testing.T) {
+	for shared, want := range map[bool]int{false: 2, true: 1} {
+		var sent []string
+		m := &mirror{loader: loader{ctx: t.Context(), to: answeringServer(t, &sent)}}
+		m.to.members, m.to.primaries, m.to.sharesCode = []string{"a:1", "b:1"}, make([]string, ring.Slots), shared
+		err := m.take(&command{name: "FUNCTION", words: bytes.Fields([]byte("FUNCTION DELETE library"))})
+		if err != nil || strings.Count(fmt.Sprint(sent), "FUNCTION") != want {
+			t.Errorf("%q were sent, %v; want FUNCTION %d times", sent, err, want)
+		}
 	}
 }
 
