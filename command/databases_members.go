@@ -132,7 +132,23 @@ func (s *Server) askNumberings() (complete bool) {
 	if 2*answered > len(view.Members) {
 		s.comparison.first.end()
 	}
+	if answered == len(view.Members) && s.numbering() == told { // otherwise the node may have joined another cluster
+		complete = s.restoreMarks(told.spread() &^ marks)
+	}
 	return complete && s.numbering() == told
+}
+
+// restoreMarks writes the marks of some spread databases again, a bit for each, and reports whether it could. A mark is lost with
+// all owners of its slot. The keys in the other slots would be hidden as soon as all members have restarted.
+func (s *Server) restoreMarks(databases uint16) (ok bool) {
+	ok = true
+	for d := uint8(1); d < replica.Databases; d++ {
+		if databases>>d&1 != 0 {
+			_, err := s.runMark(d, true)
+			ok = ok && err == nil
+		}
+	}
+	return ok
 }
 
 // readMarks reads the marks of some databases, a bit for each. It reports whether it could read all.

@@ -184,3 +184,36 @@ func TestSpreadDatabaseLasts(t *testing.T) {
 		t.Error("the new member has got no keys")
 	}
 }
+
+// TestSpreadOutlivesItsSlot forgets the only owner of some marks.
+func TestSpreadOutlivesItsSlot(t *testing.T) {
+	t.Parallel()
+	flags := strings.Fields("--cluster --engine memory --forward all --n 1 --r 1 --w 1 --cluster-node-timeout 500")
+	nodes := []*Node{startOn(t, t.TempDir(), flags...)}
+	for range 2 {
+		nodes = append(nodes, startOn(t, t.TempDir(), append(flags, "--join", nodes[0].Addr())...))
+	}
+	for _, n := range nodes {
+		defer n.Close()
+	}
+	c := dialPlain(t, nodes[0])
+	c.await("the cluster has three members", func() bool { return ready(nodes) })
+	awaitAdvance(t, nodes)
+	for d := 1; d < 16; d++ {
+		c.await("the database is spread", func() bool { return c.do("CLUSTER", "SPREAD", strconv.Itoa(d)) == "OK" })
+	}
+	marks := func(n *Node) (count int) {
+		for d := range uint8(16) {
+			if n.store.HasMark(d) {
+				count++
+			}
+		}
+		return count
+	}
+	slices.SortFunc(nodes, func(a, b *Node) int { return marks(b) - marks(a) })
+	id := dialPlain(t, nodes[0]).do("CLUSTER", "MYID").(string)
+	nodes[0].Close()
+	c = dialPlain(t, nodes[1])
+	c.await("the member is forgotten", func() bool { return c.do("CLUSTER", "FORGET", id) == "OK" })
+	c.await("the others have all marks", func() bool { return marks(nodes[1])+marks(nodes[2]) >= 15 })
+}
