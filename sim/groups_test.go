@@ -39,8 +39,9 @@ func TestGroups(t *testing.T) {
 // TestGroupsThatHaveFailed runs the seeds that have found bugs which no scene shows.
 func TestGroupsThatHaveFailed(t *testing.T) {
 	for seed, bug := range map[uint64]string{
-		14:  "a stand-in with a command behind an intent deposes the primary again and again",
-		617: "a new leader takes an intent that its successor has just finished for damage",
+		14:   "a stand-in with a command behind an intent deposes the primary again and again",
+		617:  "a new leader takes an intent that its successor has just finished for damage",
+		1166: "a flush at a wiped owner that its leader cannot call yet leaves a key",
 	} {
 		t.Run(bug, func(t *testing.T) {
 			o := OptionsWithGroups(seed)

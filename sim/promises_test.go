@@ -106,6 +106,24 @@ func TestFlushAtAnOwnerThatHasMissedALog(t *testing.T) {
 	})
 }
 
+// TestFlushAtAnOwnerThatItsLeaderCannotReach checks that an owner does not list the keys from a copy that is behind.
+func TestFlushAtAnOwnerThatItsLeaderCannotReach(t *testing.T) {
+	onStage(t, layout{nodes: 3, n: 3}, func(s stage) {
+		const key = "set"
+		owners := s.ownersOf(key)
+		s.holdLogs(owners[2])
+		s.must(op(grow, key, "member"), owners[0])
+		if got := s.flush(key, owners[2]); got == "OK" {
+			t.Errorf("FLUSHALL has replied OK, but it cannot know the key")
+		}
+		s.net.heal()
+		if got := s.flush(key, owners[2]); got != "OK" {
+			t.Errorf("FLUSHALL: %s", got)
+		}
+		s.wantEverywhere(key, "nil")
+	})
+}
+
 // wipe starts a node again with an empty disk.
 func (s stage) wipe(n *node) { s.restart(n, "is wiped", n.disk.wiped()) }
 

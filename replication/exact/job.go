@@ -123,7 +123,7 @@ const (
 	opDelete     // delete the keys; the result is their number
 	opExpire     // remove the keys that have expired
 	opRemove     // remove other entries that are due; the result is 1 if there were any
-	opCatchUp    // bring the followers up to date, after a new election if arg is 1; the result is their number
+	opCatchUp    // bring the followers up to date; the result is their number. See afterElection and forSender
 	opOutcome    // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
 	opLock       // lock the slot for a group, and fetch entries: see hold.go
 	opFetch      // fetch further entries
@@ -291,6 +291,12 @@ func (l *Log) Look(keys []engine.Key, done func([]record.Value, error)) {
 func (l *Log) Delete(keys []engine.Key, done func(int, error)) {
 	l.start(keys[0].Slot, l.newJob(opDelete, keys, 0, func(j *Job, err error) { done(int(j.number), err) }))
 }
+
+// The arguments of opCatchUp, other than 0.
+const (
+	afterElection = 1 // a new election comes first
+	forSender     = 2 // the result is 0 unless the job's own node is up to date
+)
 
 // CatchUp brings the reachable owners of a slot up to date. It calls done with the number of followers that are.
 func (l *Log) CatchUp(slot uint16, done func(int, error)) {

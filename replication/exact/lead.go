@@ -395,7 +395,7 @@ func (l *leadership) finished() action {
 		return (*jobEnd)(j)
 	}
 	if j := l.awaitingAll.head; j != nil && (l.ended || !l.awaits(j)) {
-		j.number = uint64(l.having(j.seq))
+		j.number = l.caughtUp(j)
 		return (*jobEnd)(l.awaitingAll.pop())
 	}
 	return nil
@@ -414,6 +414,22 @@ func (l *leadership) having(seq uint64) (n int) {
 		}
 	}
 	return n
+}
+
+// caughtUp returns the result of a job of opCatchUp.
+func (l *leadership) caughtUp(j *Job) uint64 {
+	if j.arg != forSender {
+		return uint64(l.having(j.seq))
+	}
+	if j.Batch == nil || j.Batch.From == l.self {
+		return 1
+	}
+	for i := range l.followers {
+		if f := &l.followers[i]; f.id == j.Batch.From && f.accepted >= j.seq {
+			return 1
+		}
+	}
+	return 0
 }
 
 // catchUpTicks is how long a job of opCatchUp waits for a reachable follower that rejects the copy. That follower may

@@ -309,7 +309,7 @@ func (s *slot) runHere(v *View, q *queue) action {
 	if s.spans() {
 		return s.sequence(v)
 	}
-	if j.op == opCatchUp && j.arg == 1 {
+	if j.op == opCatchUp && j.arg == afterElection {
 		j.arg, s.needsAll = 0, true
 	}
 	if l == nil || l.term.Decision() != v.Decision || s.needsAll {

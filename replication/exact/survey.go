@@ -399,7 +399,7 @@ func (x *surveyor) catchUp(needs []need) {
 	_ = task.Each(l.ctx, l.o.Tasks, surveyWorkers, needs, func(_ context.Context, n need) error {
 		var renew uint64
 		if n.renew {
-			renew = 1
+			renew = afterElection
 		}
 		err := awaitErr(l.o.Tasks, func(done func(error)) {
 			l.start(n.slot, l.newJob(opCatchUp, nil, renew, func(_ *Job, err error) { done(err) }))

@@ -159,28 +159,6 @@ func (s *slot) doWhileDue(t task.Tasks, o op, keys []engine.Key, repeat bool) er
 	return nil
 }
 
-// Clear deletes the logged keys of a slot in a database, a page at a time, and returns their number. Keys that are
-// written meanwhile may stay. It waits, so it needs a goroutine of its own.
-func (l *Log) Clear(slot uint16, database uint8) (n int64, err error) {
-	if !l.On() || !l.logged.Used(slot) && l.caughtUp.Load() {
-		return 0, nil
-	}
-	s, t := l.slot(slot), l.o.Tasks
-	if _, err := await(t, func(done func(int, error)) { l.CatchUp(slot, done) }); err != nil { // so this node knows the keys
-		return 0, err
-	}
-	err = s.pages(t, replica.SpaceOf(database), func(items []replica.Item) error {
-		keys := make([]engine.Key, len(items))
-		for i := range items {
-			keys[i], _ = items[i].Shown()
-		}
-		deleted, err := s.do(t, opDelete, keys)
-		n += int64(deleted)
-		return err
-	})
-	return n, err
-}
-
 // drop removes this node's copy of a slot's log. If keep is set, it keeps the data as the first version of a new log.
 // The caller must have acquired the slot.
 func (s *slot) drop(t task.Tasks, keep bool) error {
