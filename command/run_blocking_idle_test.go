@@ -276,7 +276,8 @@ type remoteLeader struct {
 
 func (r remoteLeader) Start(x *coordinator.Call) {
 	x.Txn.Begin(x.Step)
-	idle := forwarded{call: &call{Call: datatype.Call{W: resp.NewWriter(2, nil)}}, waits: &datatype.WaitFor{Kind: record.List, Timeout: r.remembers}}
+	idle := forwarded{call: &call{Call: datatype.Call{W: resp.NewWriter(2, nil), Txn: new(replica.Txn)}},
+		waits: &datatype.WaitFor{Kind: record.List, Timeout: r.remembers}}
 	x.Txn.Finish(cmp.Or(r.err, x.Command.Ran(idle.result(nil))), 0, 0)
 }
 

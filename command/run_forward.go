@@ -151,6 +151,7 @@ func (c *call) takeResult(msg *message) (f datatype.WaitFor, waits bool) {
 			f.Args = nil
 		}
 	}
+	msg.takeChanged(c.Txn)
 	return f, waits
 }
 
@@ -219,6 +220,7 @@ func (x *exec) Ran(words [][]byte) error {
 			end: x.from + msg.upTo(size), failed: msg.flag(), hits: int32(msg.number()), misses: int32(msg.number()),
 		})
 	}
+	msg.takeChanged(x.call.Txn)
 	return msg.end()
 }
 

@@ -106,6 +106,23 @@ func (msg *message) places() (all []place) {
 	return all
 }
 
+// putChanged ends a result with the slots that a group has changed, for WAIT. Other results have no such part, because
+// version 0.2.0 would refuse it.
+func (msg *message) putChanged(t *replica.Txn) {
+	if slots := t.ChangedSlots(); len(slots) > 0 {
+		msg.putSlots(slots)
+	}
+}
+
+// takeChanged reads what putChanged has written.
+func (msg *message) takeChanged(t *replica.Txn) {
+	var slots []uint16
+	if len(msg.numbers) > 0 {
+		slots = msg.slots()
+	}
+	t.SetChangedSlots(slots)
+}
+
 // end returns an error unless exactly everything was read.
 func (msg *message) end() error {
 	if msg.bad || len(msg.numbers) > 0 || len(msg.words) > 0 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -141,9 +142,9 @@ func allOf(t *table) (rows []*row) {
 // TestAForwardedScriptPublishesOnce has a script whose run on this node has not counted, and that another node has run again.
 func TestAForwardedScriptPublishesOnce(t *testing.T) {
 	c := &call{called: &called{messages: []publication{{channelTopic, []byte("channel"), []byte("text")}}}}
-	c.W = resp.NewWriter(2, nil)
+	c.W, c.Txn = resp.NewWriter(2, nil), new(replica.Txn)
 	there := &forwarded{call: &call{srv: new(Server)}}
-	there.call.W = resp.NewWriter(2, nil)
+	there.call.W, there.call.Txn = resp.NewWriter(2, nil), new(replica.Txn)
 	msg := decodeMessage(there.result(nil))
 	c.takeResult(&msg)
 	if err := msg.end(); err != nil || c.called != nil {

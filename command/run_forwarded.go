@@ -319,6 +319,7 @@ func (x *forwarded) result(added []place) [][]byte {
 	msg.putWord(c.W.Bytes())
 	if x.kind == forExec {
 		x.putExec(msg)
+		msg.putChanged(c.Txn)
 		return msg.encode()
 	}
 	c.srv.calledElsewhere(c.called)
@@ -338,6 +339,7 @@ func (x *forwarded) result(added []place) [][]byte {
 		msg.putWord([]byte(x.waits.Gone))
 		msg.putWords(x.waits.Args)
 	}
+	msg.putChanged(c.Txn)
 	return msg.encode()
 }
 

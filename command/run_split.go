@@ -49,6 +49,8 @@ type split struct {
 	changed bool         // a logged key has changed between two rounds
 	applied bool         // a write has taken effect, or may have
 	failure []byte       // the first error reply
+
+	written *coordinator.Written // counts the writes of all keys as one, for WAIT; nil until they begin
 }
 
 // splitKey is a key of a split command.
@@ -103,6 +105,10 @@ func (x *started) beginRound(r round) {
 	onlyFound := r == applyRound && s.keys[0].reply != nil // a round of EXISTS has run
 	var others []int
 	s.round, s.todo = r, nil
+	if r == applyRound && x.request.Written != nil {
+		s.written = x.request.Written
+		s.written.Join()
+	}
 	for i := range s.keys {
 		switch {
 		case onlyFound && s.keys[i].hits == 0:
@@ -209,6 +215,9 @@ func (x *started) advance() bool {
 	if !goesOn {
 		s.round, x.endedAt = wholeRound, time.Now()
 		x.read.seen, c.sighting = s.horizon, s.sighting()
+		if s.written != nil {
+			s.written.Unjoin()
+		}
 		x.replySplit()
 		return true
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/rldb/rldb/replication/coordinator"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
 
@@ -21,6 +22,7 @@ func (f oldLeaders) Start(x *coordinator.Call) {
 	case x.Txn.Len() == 1:
 		leader := &forwarded{call: &call{srv: new(Server)}}
 		leader.call.W = resp.NewWriter(2, []byte("*1\r\n$1\r\nv\r\n"))
+		leader.call.Txn = new(replica.Txn)
 		x.Txn.Finish(x.Command.Ran(leader.result(nil)), 0, 0)
 	default:
 		x.Txn.Finish(&coordinator.Error{Text: "CROSSSLOT not yet"}, 0, 0)

@@ -100,7 +100,9 @@ func (y *loggedCall) Ended(err error) {
 	c, j, t := x.c, &x.job, x.Txn
 	if t.Writes() && x.Written != nil {
 		if slot := t.KeyAt(0).Slot; err == nil && j.Wrote {
-			x.Written.wrote(c.inLog(slot, x.number, t.Pos(), j.Copies))
+			a := c.inLog(slot, x.number, t.Pos(), j.Copies)
+			a.slots = t.ChangedSlots()
+			x.Written.wrote(a)
 		}
 		x.Written.leave()
 	}

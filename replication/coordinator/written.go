@@ -21,7 +21,9 @@ type Written struct {
 		lacking engine.Position // the position of the newest write that cannot get them any more
 		newest  engine.Position // the greatest position of a write
 		waits   []*wait
-		heirs   []heir // learn of further copies of the newest write
+		heirs   []heir  // learn of further copies of the newest write
+		joins   int     // calls of Join without their Unjoin
+		joined  *joined // the writes since the last Join; nil if there was none
 	}
 }
 
@@ -61,8 +63,9 @@ type acknowledged struct {
 	pending int             // other nodes that may still report that they do
 	need    int             // so many of them make the write safe without this node's copy
 	// log is set for a write to the log of a slot, until that was asked for more copies.
-	log  *exact.Log
-	slot uint16
+	log   *exact.Log
+	slot  uint16
+	slots []uint16 // replaces slot for a write that a group has committed; it may have duplicates
 }
 
 func (a *acknowledged) reply(ok bool) {
@@ -82,27 +85,45 @@ type wait struct {
 func (w *Written) Copies() (others int, ended bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.mu.last.others, w.mu.open == 0 && w.mu.last.pending == 0 && w.mu.last.log == nil
+	others, pending := w.lastCopies()
+	return others, w.mu.open == 0 && !pending && w.lastLogged().log == nil
+}
+
+// lastCopies returns how many other nodes hold the last write, and whether a reply is pending. The caller must hold mu.
+func (w *Written) lastCopies() (others int, pending bool) {
+	if w.mu.joined.has(w.mu.last.number) {
+		return w.mu.joined.copies()
+	}
+	return w.mu.last.others, w.mu.last.pending > 0
+}
+
+// lastLogged returns the part of the last write that may be in logs. The caller must hold mu.
+func (w *Written) lastLogged() *acknowledged {
+	if w.mu.joined.has(w.mu.last.number) {
+		return &w.mu.joined.logged
+	}
+	return &w.mu.last
 }
 
 // Notify has f called, once and from any goroutine, when n other nodes hold the last write, or no more will. cancel
 // prevents that.
 func (w *Written) Notify(n int, f func()) (cancel func()) {
 	x := &wait{func() bool {
-		return w.mu.open == 0 && (w.mu.last.others >= n || w.mu.last.pending == 0)
+		others, pending := w.lastCopies()
+		return w.mu.open == 0 && (others >= n || !pending)
 	}, f}
-	var last acknowledged
+	var asked acknowledged
 	w.change(func() {
 		w.mu.waits = append(w.mu.waits, x)
-		last = w.mu.last
-		if last.log != nil {
-			w.mu.last.log, w.mu.last.pending = nil, 1
+		if a := w.lastLogged(); a.log != nil {
+			asked = *a
+			a.log, a.pending = nil, 1
 		}
 	})
-	if last.log != nil {
-		last.log.CatchUp(last.slot, func(others int, _ error) {
+	if asked.log != nil {
+		startCatchUp(&asked, func(others int) {
 			w.change(func() {
-				if a := &w.mu.last; a.number == last.number {
+				if a := w.lastLogged(); a.number == asked.number {
 					a.others, a.pending = max(a.others, others), 0
 				}
 			})
@@ -200,6 +221,9 @@ func (w *Written) add(a acknowledged) {
 			w.mu.short = append(w.mu.short, a)
 		}
 	}
+	if w.mu.joined.has(a.number) {
+		w.mu.joined.add(a)
+	}
 	if a.number > w.mu.last.number {
 		w.mu.last = a
 	}
@@ -232,6 +256,7 @@ func (w *Written) late(number uint64, ok bool) {
 			w.mu.last.reply(ok)
 			heirs = w.mu.heirs
 		}
+		w.mu.joined.reply(number, ok)
 		i := slices.IndexFunc(w.mu.short, func(a acknowledged) bool { return a.number == number })
 		if i < 0 {
 			return

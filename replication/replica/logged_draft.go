@@ -212,12 +212,16 @@ func (d *Draft) Keep(t *Txn) (wrote bool, _ error) {
 		return false, ErrDraftFull
 	}
 	d.size = size
+	slots := make([]uint16, 0, len(changed))
 	for _, i := range changed {
+		slots = append(slots, t.eng.Keys[i].Slot)
 		d.change(&t.eng.Keys[i], &t.eng.New[i])
 		if i < len(t.vals) && t.vals[i].changed {
 			t.changes++
 		}
 	}
+	slices.Sort(slots)
+	t.slots = slices.Compact(slots)
 	return len(changed) > 0, nil
 }
 

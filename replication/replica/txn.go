@@ -44,6 +44,7 @@ type Txn struct {
 
 	journal *Journal     // nil unless the leader of a slot runs the transaction
 	draft   *Draft       // nil unless the sequencer runs it
+	slots   []uint16     // see ChangedSlots
 	fresh   []int        // memory for the journal
 	parts   parts        // of strings
 	keyUses []engine.Use // of the keys, in a replicated store: see NoteUse
@@ -129,6 +130,7 @@ func (t *Txn) Reset(s *Store, mode engine.Mode, now int64, step Step) {
 	t.journal, t.contention = nil, contention{}
 	t.left, t.deciding, t.eng.Parts = false, false, false
 	t.trying = false
+	t.slots = nil
 	t.parts = parts{} // an assignment of several values would copy it
 	t.resetCollections()
 }

@@ -30,6 +30,13 @@ func (t *Txn) Span() bool {
 	return false
 }
 
+// ChangedSlots returns the slots in which a group has changed something for the transaction, in ascending order. It
+// returns nil if no group has run it.
+func (t *Txn) ChangedSlots() []uint16 { return t.slots }
+
+// SetChangedSlots sets the result of ChangedSlots, for a transaction that another node has run.
+func (t *Txn) SetChangedSlots(slots []uint16) { t.slots = slots }
+
 // Expect announces keys that the step will add or look at. A Draft fetches them together.
 func (t *Txn) Expect(keys iter.Seq[engine.Key]) {
 	if t.draft == nil {
