@@ -115,6 +115,7 @@ func (s *Server) answerClients(_ context.Context, in, out *message) error {
 type remoteClient struct {
 	id     int64
 	member ring.ID
+	away   bool // the member did not answer in the last round; tracking.mu guards it
 }
 
 // findClient returns the client of another member that has an ID, or nil.
@@ -122,7 +123,7 @@ func (s *Server) findClient(id int64) *remoteClient {
 	args := [][]byte{[]byte("client"), []byte("list"), []byte("id"), strconv.AppendInt(nil, id, 10)}
 	for _, a := range s.askClients(s.topology.Load(), args) {
 		if member, err := ring.ParseID(a.member.ID); err == nil && len(a.word()) > 0 {
-			return &remoteClient{id, member}
+			return &remoteClient{id: id, member: member}
 		}
 	}
 	return nil

@@ -77,6 +77,7 @@ func (s *Server) catchUp() {
 	round := s.pullAll(view)
 	s.mirrors.prune(round, began)
 	s.tracking.followMirrors()
+	s.tracking.followRedirects(round)
 	s.tracking.retry(round)
 	if !s.isReady(view) {
 		s.getReady(view, round)

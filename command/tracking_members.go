@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -184,6 +185,29 @@ func (x *tracking) drain(member ring.ID, box *outbox) {
 		}
 		box.busy = false
 	})
+}
+
+// followRedirects tells the clients whose REDIRECT leads to a member that does not answer, or has left. Each is told once,
+// until the member is back. round is the result of pullAll.
+func (x *tracking) followRedirects(round map[string]error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, cl := range x.clients {
+		t := cl.tracker.Load()
+		if t.remote == nil {
+			continue
+		}
+		err, member := round[t.remote.member.String()]
+		away := !member || errors.Is(err, ErrNoAnswer)
+		switch {
+		case away && !cl.marked(markRedirectBroken):
+			x.broken(cl, t)
+		case !away && t.remote.away: // if the target is gone, the next note finds that out
+			cl.mark(markRedirectBroken, false)
+			x.redirect(t.remote, nil)
+		}
+		t.remote.away = away
+	}
 }
 
 // retry sends what has failed, and forgets former members. round is the result of pullAll.

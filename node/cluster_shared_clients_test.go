@@ -71,3 +71,19 @@ func testTrackingElsewhere(t *testing.T, x *oneServer) {
 		reader.want("OK", "CLIENT", "TRACKING", "OFF")
 	}
 }
+
+// testRedirectToStoppedMember checks that a client learns of the end of its redirect's target, although no key changes.
+func testRedirectToStoppedMember(t *testing.T, x *oneServer) {
+	reader := x.at[0]
+	reader.want("OK", "CLIENT", "TRACKING", "ON", "REDIRECT", x.at[len(x.at)-1].id())
+	broken := func() bool {
+		return strings.Contains(fmt.Sprint(reader.do("CLIENT", "TRACKINGINFO")), "broken_redirect")
+	}
+	if broken() {
+		t.Fatal("the redirect is broken from the start")
+	}
+	x.restart(t, func() { reader.await("the redirect is broken", broken) })
+	for _, c := range x.at {
+		c.await("the member is back", func() bool { return c.figure("rldb_members_alive") == len(x.nodes) })
+	}
+}

@@ -41,6 +41,7 @@ func TestSharedState(t *testing.T) {
 	run("clients", testClientsElsewhere)
 	run("tracking", testTrackingElsewhere)
 	run("subscribers of a member that returns", testSubscribersReturn)
+	run("the member of a redirect stops", testRedirectToStoppedMember)
 	run("a member returns", testMemberReturns)
 }
 
