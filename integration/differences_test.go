@@ -1,9 +1,6 @@
 package integration
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // difference is a command whose replies are not compared byte for byte. Errors are, in spite of an entry. This file
 // has the only list of differences: keep it short.
@@ -155,27 +152,27 @@ func notSent() map[string]string {
 // notInCluster are the families that TestDifferentialAnyNode leaves out, and why.
 func notInCluster() map[string]string {
 	return map[string]string{
-		"server": "WAIT counts the copies, and the other commands describe one process",
-		"config": "most settings belong to one node", "policies": "each node has its own memory and its own counts of accesses",
-		"invalidations": "the messages of other members may come after the reply",
-		"events":        "the events of one command have no order if its keys are in several slots",
+		"policies": "a member counts only the accesses that it has coordinated, so OBJECT FREQ differs",
 	}
 }
 
 // forCluster adapts commands to the differences of a cluster. It leaves out ACL LOG and DEBUG DIGEST, which describe one
-// node, and WAIT, which counts copies. PFCOUNT does not store its result in the value, which Redis does only if it gets one
-// key. So it gets that key twice.
-func forCluster(u unit) unit {
-	u = slices.DeleteFunc(u, func(s step) bool {
-		words := strings.ToUpper(strings.Join(s.args[:min(2, len(s.args))], " "))
-		return words == "ACL LOG" || strings.HasPrefix(words, "DEBUG DIGEST") || strings.HasPrefix(words, "WAIT ")
-	})
-	for i, s := range u {
-		if len(s.args) == 2 && strings.EqualFold(s.args[0], "PFCOUNT") {
-			u[i].args = []string{s.args[0], s.args[1], s.args[1]}
+// node. WAIT counts copies, which redis-server does not have. PFCOUNT by itself only reads in a cluster, so a script
+// follows it, which keeps the count in the value as Redis does.
+func forCluster(u unit) (adapted unit) {
+	for _, s := range u {
+		switch words := strings.ToUpper(strings.Join(s.args[:min(2, len(s.args))], " ")); {
+		case words == "ACL LOG", strings.HasPrefix(words, "DEBUG DIGEST"), strings.HasPrefix(words, "WAIT ") && len(u) > 1:
+		case strings.HasPrefix(words, "WAIT "):
+			s.how = errorsExact(sameKind)
+			adapted = append(adapted, s)
+		case strings.HasPrefix(words, "PFCOUNT ") && len(s.args) == 2 && (len(u) == 1 || u[0].args[0] != "MULTI"):
+			adapted = append(adapted, s, step{on: s.on, args: []string{"EVAL", "return redis.pcall('pfcount', KEYS[1])", "1", s.args[1]}})
+		default:
+			adapted = append(adapted, s)
 		}
 	}
-	return u
+	return adapted
 }
 
 // comparisons has a comparison for each difference.

@@ -23,6 +23,8 @@ func TestDifferentialAnyNode(t *testing.T) {
 		short := strings.Fields("keys sets blocking waiting transactions watch databases multikey scripts pubsub mixed")
 		return notInCluster()[f.name] != "" || total == 0 && !slices.Contains(short, f.name)
 	}
+	// The connections of these families have roles, or change the settings of their own node.
+	fixed := strings.Fields("pubsub users client connection invalidations events config")
 	forEachEngine(t, engines, func(t *testing.T, engine string) {
 		c := startCluster(t, 5, clusterOptions{engine: engine, longTimeout: true, flags: forwardingAll})
 		ref := startRedis(t, nodeOptions{})
@@ -30,7 +32,7 @@ func TestDifferentialAnyNode(t *testing.T) {
 		families := slices.DeleteFunc(p.families(t), leftOut)
 		for _, f := range families {
 			f.cluster = true
-			f.roams = !slices.Contains(strings.Fields("pubsub users client connection"), f.name) // their connections have roles
+			f.roams = !slices.Contains(fixed, f.name)
 			t.Run(f.name, func(t *testing.T) { p.play(t, f, commandsOf(f, families, int(total))) })
 		}
 	})

@@ -29,10 +29,10 @@ func blockingChoices() []choice {
 		for range 1 + g.IntN(4) {
 			u = append(u, choose(g, some)...)
 		}
-		return g.perhapsAtOnce(u)
+		return u
 	}
 	return append([]choice{
-		{10, func(g *gen) unit { return whileBlocked(waits(g), works(g), pick(g, "TIMEOUT", "ERROR")) }},
+		{10, func(g *gen) unit { return g.blocked(waits(g), works(g)) }},
 		{2, func(g *gen) unit { return one("DEL", "l0", "l1", "l2", "l3", "l4") }},
 		{1, func(g *gen) unit { return unit{cmd("MULTI"), cmd(waits(g)...), cmd("EXEC")} }},
 		{2, func(g *gen) unit {
@@ -42,13 +42,26 @@ func blockingChoices() []choice {
 	}, listChoices()...)
 }
 
-// perhapsAtOnce sometimes makes a transaction of the commands that a blocked client waits for. In a cluster it has only one
-// command, because a client whose keys get elements in several slots at once may be served from any of them.
-func (g *gen) perhapsAtOnce(u unit) unit {
-	if !g.oneIn(4) || g.cluster && len(u) > 1 {
-		return u
+// blocked is whileBlocked, sometimes with the other commands in a transaction. In a cluster, a client whose keys get elements
+// in several slots at once may be served from any of them. So there it gets only one command if it waits for several keys.
+func (g *gen) blocked(command []string, others unit) unit {
+	if g.oneIn(4) && (!g.cluster || len(others) == 1 || waitsForOneKey(command)) {
+		others = append(append(unit{cmd("MULTI")}, others...), cmd("EXEC"))
 	}
-	return append(append(unit{cmd("MULTI")}, u...), cmd("EXEC"))
+	return whileBlocked(command, others, pick(g, "TIMEOUT", "ERROR"))
+}
+
+// waitsForOneKey reports whether a blocking command waits for only one key.
+func waitsForOneKey(command []string) bool {
+	switch command[0] {
+	case "BLPOP", "BRPOP":
+		return len(command) == 3
+	case "BLMPOP":
+		return len(command) > 2 && command[2] == "1"
+	case "XREAD", "XREADGROUP":
+		return command[len(command)-3] == "STREAMS"
+	}
+	return command[0] == "BLMOVE" || command[0] == "BRPOPLPUSH"
 }
 
 // whileBlocked sends a command that may block the first connection, and lets the second one execute others. If the

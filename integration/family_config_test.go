@@ -47,10 +47,14 @@ func configChoices() []choice {
 }
 
 func (g *gen) configName() string {
-	return pick(g, "save", "appendonly", "databases", "maxmemory", "maxmemory-policy", "timeout", "tcp-keepalive",
+	name := pick(g, "save", "appendonly", "databases", "maxmemory", "maxmemory-policy", "timeout", "tcp-keepalive",
 		"proto-max-bulk-len", "slowlog-log-slower-than", "slowlog-max-len", "cluster-enabled", "notify-keyspace-events",
 		"requirepass", "TIMEOUT", "Slowlog-Max-Len", "slowlog-*", "SLOWLOG-*", "tcp-keepaliv?", "proto-max-bulk-le[n]",
 		"nosuch", "", "nosuch*", "latency-monitor-threshold", "time[o]ut", "database?")
+	if g.cluster && (name == "cluster-enabled" || name == "appendonly") { // these say how the servers were started
+		return g.configName()
+	}
+	return name
 }
 
 func (g *gen) configSet() unit {

@@ -89,10 +89,10 @@ func waitingChoices() []choice {
 				{2, func(g *gen) unit { return one("XREADGROUP", "GROUP", "g0", "c9", "STREAMS", g.stream(), ">") }},
 			})...)
 		}
-		return g.perhapsAtOnce(u)
+		return u
 	}
 	return []choice{
-		{10, func(g *gen) unit { return whileBlocked(waits(g), works(g), pick(g, "TIMEOUT", "ERROR")) }},
+		{10, func(g *gen) unit { return g.blocked(waits(g), works(g)) }},
 		{5, func(g *gen) unit { return one("XGROUP", "CREATE", g.stream(), "g0", "$", "MKSTREAM") }},
 		{2, func(g *gen) unit { return one("DEL", "s0", "s1", "s2") }},
 		{1, func(g *gen) unit { return unit{cmd("MULTI"), cmd(waits(g)...), cmd("EXEC")} }},

@@ -48,22 +48,28 @@ func invalidationChoices() []choice {
 				u[i].on, keys = 1, append(keys, u[i].args...)
 			}
 			var before []string
+			cluster := g.cluster
 			return slices.Concat(unit{{args: []string{"DUMP"}, check: func(_, sub client) (why string) {
-				before, why = contents(sub[1], keys)
+				before, why = contents(sub[1], keys, cluster)
 				return why
 			}}}, u, unit{{args: []string{"invalidations"}, check: func(ref, sub client) string {
-				return checkInvalidations(ref, sub, keys, before)
+				return checkInvalidations(ref, sub, keys, before, cluster)
 			}}})
 		}})
 	}
 	return all
 }
 
-// contents returns a digest of the value and the expiry of each key.
-func contents(c *conn, keys []string) (all []string, why string) {
+// contents returns a digest of the value and the expiry of each key. A member of a cluster has digests only of its own
+// copies, so it returns the whole values.
+func contents(c *conn, keys []string, cluster bool) (all []string, why string) {
 	var request []byte
 	for _, key := range keys {
-		request = appendCommand(appendCommand(request, "DEBUG", "DIGEST-VALUE", key), "PEXPIRETIME", key)
+		value := []string{"DEBUG", "DIGEST-VALUE", key}
+		if cluster {
+			value = []string{"DUMP", key}
+		}
+		request = appendCommand(appendCommand(request, value...), "PEXPIRETIME", key)
 	}
 	frames, err := c.pipeline(request, 2*len(keys))
 	if err != nil {
@@ -75,25 +81,50 @@ func contents(c *conn, keys []string) (all []string, why string) {
 	return all, ""
 }
 
-// checkInvalidations checks that rldb tells of the keys that redis-server tells of, if they have changed.
-func checkInvalidations(ref, sub client, keys, before []string) string {
-	var told [2][]string
-	for i, c := range []*conn{ref[0], sub[0]} {
-		f, err := c.do("PING")
-		for ; err == nil && f.kind == '>'; f, err = c.read() {
-			for _, name := range f.elems[1].elems {
-				told[i] = append(told[i], name.str())
-			}
+// checkInvalidations checks that rldb tells of the keys that redis-server tells of, if they have changed. In a cluster a
+// message may come after the reply to the write.
+func checkInvalidations(ref, sub client, keys, before []string, cluster bool) string {
+	want, err := invalidated(ref[0])
+	if err != nil {
+		return "redis-server: " + err.Error()
+	}
+	got, err := invalidated(sub[0])
+	after, why := contents(sub[1], keys, cluster)
+	for i := range after {
+		if after[i] == before[i] || !slices.Contains(want, keys[i]) {
+			continue
 		}
-		if err != nil {
-			return err.Error()
+		for cluster && err == nil && !slices.Contains(got, keys[i]) {
+			var f frame
+			f, err = sub[0].read()
+			got = appendInvalidated(got, f)
+		}
+		if !slices.Contains(got, keys[i]) {
+			return fmt.Sprintf("redis-server tells of %q, rldb of %q; error %v", want, got, err)
 		}
 	}
-	after, why := contents(sub[1], keys)
-	for i := range after {
-		if after[i] != before[i] && slices.Contains(told[0], keys[i]) && !slices.Contains(told[1], keys[i]) {
-			return fmt.Sprintf("redis-server tells of %q, rldb of %q", told[0], told[1])
-		}
+	if err != nil {
+		return err.Error()
 	}
 	return why
+}
+
+// invalidated returns the keys in the messages that a connection has got so far.
+func invalidated(c *conn) (keys []string, _ error) {
+	f, err := c.do("PING")
+	for ; err == nil && f.kind == '>'; f, err = c.read() {
+		keys = appendInvalidated(keys, f)
+	}
+	return keys, err
+}
+
+// appendInvalidated appends the keys of a message.
+func appendInvalidated(keys []string, message frame) []string {
+	if len(message.elems) != 2 {
+		return keys
+	}
+	for _, name := range message.elems[1].elems {
+		keys = append(keys, name.str())
+	}
+	return keys
 }
