@@ -77,6 +77,9 @@ func (c *call) splits() bool {
 	if c.Txn.Len() < 2 || c.batch != nil || c.Database != 0 || c.srv.coordinator == nil || !c.srv.Settings().ForwardAll {
 		return false
 	}
+	if c.row.full == "mset" && len(c.Keys) > c.Txn.Len() && len(c.Keys) <= purgeKeys && c.srv.publishes('$') {
+		return false // a key that it names twice has two events, but would be written once
+	}
 	_, ok := splitRow(c.row)
 	return ok && !c.Txn.InOneSlot()
 }
