@@ -149,13 +149,6 @@ func notSent() map[string]string {
 	}
 }
 
-// notInCluster are the families that TestDifferentialAnyNode leaves out, and why.
-func notInCluster() map[string]string {
-	return map[string]string{
-		"policies": "a member counts only the accesses that it has coordinated, so OBJECT FREQ differs",
-	}
-}
-
 // forCluster adapts commands to the differences of a cluster. It leaves out ACL LOG and DEBUG DIGEST, which describe one
 // node. WAIT counts copies, which redis-server does not have. PFCOUNT by itself only reads in a cluster, so a script
 // follows it, which keeps the count in the value as Redis does.

@@ -21,7 +21,7 @@ func TestDifferentialAnyNode(t *testing.T) {
 	total = envNumber(t, "RLDB_COMMANDS", total)
 	leftOut := func(f family) bool {
 		short := strings.Fields("keys sets blocking waiting transactions watch databases multikey scripts pubsub mixed")
-		return notInCluster()[f.name] != "" || total == 0 && !slices.Contains(short, f.name)
+		return total == 0 && !slices.Contains(short, f.name)
 	}
 	// The connections of these families have roles, or change the settings of their own node.
 	fixed := strings.Fields("pubsub users client connection invalidations events config")
