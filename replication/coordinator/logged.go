@@ -138,16 +138,17 @@ func (c *Coordinator) mayDoWithout(x *Call) bool {
 
 // fromLog converts and counts an error of the log.
 func (c *Coordinator) fromLog(err error) error {
-	reply, ok := err.(*exact.Error)
+	reply, ok := err.(interface{ Reply() string })
+	_, converted := err.(*Error)
 	switch {
-	case !ok:
+	case !ok || converted:
 		return err
-	case reply == exact.ErrInDoubt:
+	case err == exact.ErrInDoubt:
 		c.counts.NoQuorum.Add(1)
-	case reply == exact.ErrNoMajority:
+	case err == exact.ErrNoMajority:
 		c.counts.ClusterDown.Add(1)
 	}
-	return &Error{reply.Text}
+	return &Error{reply.Reply()}
 }
 
 // ReadPlain reads plain records for the log: see exact.Options.Read.
