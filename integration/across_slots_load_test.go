@@ -219,12 +219,21 @@ func (w *appendWork) next(c *acrossClient) (*listTxn, *request) {
 	return x, single(slices.Concat([]string{"EVAL", appendScript, strconv.Itoa(len(keys))}, keys, args)...)
 }
 
-// send sends a pipeline, and adds it to the history.
+// nextAppend returns a single append to a random list, and the request for it.
+func (w *appendWork) nextAppend(c *acrossClient) (*listTxn, *request) {
+	s := listStep{key: w.key(), element: c.unique()}
+	return &listTxn{steps: []listStep{s}}, single("RPUSH", s.key, s.element)
+}
+
+// send sends a pipeline, and adds it to the history. Some pipelines are long enough to go to the sequencer as a batch.
 func (w *appendWork) send(c *acrossClient) {
-	txns := make([]*listTxn, 1+rand.IntN(6))
-	requests := make([]*request, len(txns))
+	length, next := 1+rand.IntN(6), w.next
+	if rand.IntN(20) == 0 {
+		length, next = 48, w.nextAppend
+	}
+	txns, requests := make([]*listTxn, length), make([]*request, length)
 	for i := range txns {
-		txns[i], requests[i] = w.next(c)
+		txns[i], requests[i] = next(c)
 	}
 	c.do(requests...)
 	var previous *listTxn
