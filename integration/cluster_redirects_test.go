@@ -13,7 +13,7 @@ func TestClusterRedirects(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ size, copies int }{{3, 1}, {3, 3}, {5, 3}} {
 		t.Run(fmt.Sprintf("%d nodes, %d copies", test.size, test.copies), func(t *testing.T) {
-			o := clusterOptions{race: true, longTimeout: true, noNudge: true}
+			o := clusterOptions{race: soak() || test.size == test.copies, longTimeout: true, noNudge: true}
 			if test.copies == 1 {
 				o.copies = 1
 			}

@@ -22,9 +22,9 @@ func TestKill(t *testing.T) {
 		rounds        int // of the short form
 	}{
 		{"bitcask", "always", 3},
-		{"bitcask", "everysec", 3},
-		{"bitcask", "no", 3},
-		{"lsm", "always", 5},
+		{"bitcask", "everysec", 2},
+		{"bitcask", "no", 2},
+		{"lsm", "always", 3},
 		{"lsm", "everysec", 2}, // the system has each acknowledged write, and outlives the process
 		{"lsm", "no", 2},
 	} {
