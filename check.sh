@@ -112,6 +112,7 @@ short=-short # fewer seeds of what the race detector makes slow
 # These tests run only in the background, without the race detector. Two measure memory and disk space, and the others
 # are slow with it.
 slow_clusters='TestIdleWaitersInCluster|TestClusterRefusesBeforeAllocating|TestLargeTemporaryValueInCluster|TestAStringStaysSmallEnoughToCopy'
+slow_clusters+='|TestSwapInCluster|TestSpreadDatabases|TestFlushInScripts'
 unraced="^(TestIndexBytes|TestDiskUse${short:+|TestEditsCutAtEveryByte|TestBytesOfEdits|TestScriptCache|TestCopyOfLargeCollection|TestRestoreChecksPages|$slow_clusters})\$"
 install_missing
 # Much of the time is spent on compiling and linking. So everything without the race detector is compiled with the same
