@@ -2,7 +2,7 @@
 # Runs every check and every test of rldb, as CI does. It needs Go and packages of Debian (or Ubuntu). If it runs as
 # root it installs the missing ones.
 #
-#   ./check.sh          everything, in the short forms (under 20 minutes on two cores)
+#   ./check.sh          everything, in the short forms (about 25 minutes on two cores)
 #   ./check.sh --soak   the long forms of the tests, too
 set -euo pipefail
 cd "$(dirname "$0")"
