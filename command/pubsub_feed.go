@@ -30,7 +30,7 @@ const (
 type feeds struct {
 	messenger Messenger // nil without a cluster; then nothing is counted
 	life      uint64
-	filled    func() // is called when a mirror was filled anew
+	filled    func() // runs after a mirror has been refilled
 
 	mu      sync.Mutex // guards the fields below and those of each feed; a leaf
 	counts  map[topic]int

@@ -187,8 +187,8 @@ func (x *tracking) drain(member ring.ID, box *outbox) {
 	})
 }
 
-// followRedirects tells the clients whose REDIRECT leads to a member that does not answer, or has left. Each is told once,
-// until the member is back. round is the result of pullAll.
+// followRedirects notifies a client if the member of its REDIRECT target is silent or has left. It sends one notice
+// for each absence. round is the result of pullAll.
 func (x *tracking) followRedirects(round map[string]error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -268,7 +268,7 @@ func (s *Server) send(ctx context.Context, ops []*op, ordered bool) {
 	}
 }
 
-// takesApart reports whether send may reorder the commands on some keys, although it is told to keep their order.
+// takesApart reports whether send may reorder the commands on some keys, even if the caller asks for their order.
 func (s *Server) takesApart(keys []place) bool {
 	return len(keys) > 1 && s.members != nil && slices.ContainsFunc(keys, func(p place) bool {
 		return p.database == 0 && ring.Slot([]byte(p.name)) != ring.Slot([]byte(keys[0].name))
