@@ -176,7 +176,7 @@ func (c *Coordinator) Start(x *Call) {
 		return
 	}
 	logged := !x.beside && c.needsLog(x)
-	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, !logged && (x.Overwrite || !t.Writes()))
+	r, err := c.routeOf(t.SlotAt(0), x.Quorum, !logged && (x.Overwrite || !t.Writes()))
 	if away := r.away || errors.Is(err, ErrMoved); (away || err == errNotOwner) && x.Batch != nil {
 		err = ErrElsewhere
 	} else if away && x.Anywhere && !x.beside {

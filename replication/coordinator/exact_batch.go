@@ -94,7 +94,7 @@ func (s *ExactSeries) Run(t *replica.Txn, step replica.Step, separate bool) bool
 		prefetch.ForWriting([]prefetch.Lines{prefetch.Of(&s.jobs[s.n+1])})
 	}
 	j := &s.jobs[s.n]
-	j.of, j.slot = s, t.KeyAt(0).Slot
+	j.of, j.slot = s, t.SlotAt(0)
 	if !s.c.o.Log.Run(&j.job, t, step, separate) {
 		return false
 	}

@@ -49,7 +49,7 @@ func IsTooLarge(err error) bool {
 func (c *Coordinator) needsLog(x *Call) bool {
 	t := x.Txn
 	for i := range t.Len() {
-		if t.KeyAt(i).Space != 0 {
+		if _, database := t.HashAt(i); database != 0 {
 			return true
 		}
 	}
@@ -99,7 +99,7 @@ func (y *loggedCall) Ended(err error) {
 	x := (*Call)(y)
 	c, j, t := x.c, &x.job, x.Txn
 	if t.Writes() && x.Written != nil {
-		if slot := t.KeyAt(0).Slot; err == nil && j.Wrote {
+		if slot := t.SlotAt(0); err == nil && j.Wrote {
 			a := c.inLog(slot, x.number, t.Pos(), j.Copies)
 			a.slots = t.ChangedSlots()
 			x.Written.wrote(a)
@@ -129,7 +129,7 @@ func (r *route) weak() bool { return 2*r.W <= len(r.owners) }
 // mayDoWithout reports whether a call may go on without the log, because that has no majority.
 func (c *Coordinator) mayDoWithout(x *Call) bool {
 	t := x.Txn
-	r, err := c.routeOf(t.KeyAt(0).Slot, x.Quorum, true)
+	r, err := c.routeOf(t.SlotAt(0), x.Quorum, true)
 	if err != nil || x.Collections || t.KeyAt(0).Space != 0 || x.Batch != nil || !t.InOneSlot() {
 		return false
 	}

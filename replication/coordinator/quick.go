@@ -41,7 +41,7 @@ func (c *Coordinator) startParts(x *Call) {
 		c.startExactBatch(x, x.Parts.(ExactBatch))
 		return
 	}
-	r, err := c.routeOf(x.Txn.KeyAt(0).Slot, x.Quorum, true)
+	r, err := c.routeOf(x.Txn.SlotAt(0), x.Quorum, true)
 	if err == nil && !x.Overwrite {
 		r.askWitnesses(x)
 	}

@@ -142,7 +142,7 @@ func (l *Log) Do(j *Job) {
 	case j.Batch != nil && j.Batch.Sequenced:
 		s = &l.spanning
 	case j.Txn.InOneSlot():
-		s = l.slot(j.Txn.KeyAt(0).Slot)
+		s = l.slot(j.Txn.SlotAt(0))
 	case j.AnySlots && j.Batch == nil:
 		s = &l.spanning
 	default:

@@ -20,7 +20,7 @@ func (l *Log) Leads(slot uint16) bool {
 // true, it keeps the slot, and the caller must call j.Publish without delay. Otherwise nothing has happened, except that the
 // step may have decided.
 func (l *Log) Run(j *Job, t *replica.Txn, step replica.Step, separate bool) bool {
-	s := l.slot(t.KeyAt(0).Slot)
+	s := l.slot(t.SlotAt(0))
 	if l.open.Load() >= maxOpen || !s.tryAcquire(separate || !t.Writes()) {
 		return false
 	}

@@ -168,7 +168,9 @@ func (l *Logged) Size(slot uint16) int64 {
 		n += l.store.eng.Len(slot, uint8(slot/slotFactor))
 	}
 	for d := uint8(1); d < Databases; d++ {
-		n += l.store.eng.Len(slot, Spread(d))
+		if l.store.spread[d].Load() != nil {
+			n += l.store.eng.Len(slot, Spread(d))
+		}
 	}
 	return n
 }

@@ -118,3 +118,21 @@ func TestSwapDuringScan(t *testing.T) {
 		}
 	}
 }
+
+// TestSlotAt checks that a key keeps the slot of its database when that is in another space.
+func TestSlotAt(t *testing.T) {
+	s, c := open(t)
+	for swaps := range 2 {
+		for _, d := range []uint8{0, 3, 4} {
+			var x replica.Txn
+			x.Reset(s, replica.Read, c.now(), nil)
+			k := replica.KeyIn(d, []byte("key"))
+			if got := x.SlotAt(x.Key(k)); got != k.Slot {
+				t.Errorf("after %d swaps, the key of database %d has slot %d, want %d", swaps, d, got, k.Slot)
+			}
+		}
+		if _, err := s.Swap(0, 3); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

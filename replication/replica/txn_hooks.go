@@ -83,7 +83,7 @@ func (t *Txn) Finish(err error, pos engine.Position, changes int) {
 // InOneSlot reports whether all keys of the transaction are in the same slot.
 func (t *Txn) InOneSlot() bool {
 	for i := 1; i < t.Len(); i++ {
-		if t.KeyAt(i).Slot != t.KeyAt(0).Slot {
+		if t.SlotAt(i) != t.SlotAt(0) {
 			return false
 		}
 	}

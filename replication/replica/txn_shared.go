@@ -147,6 +147,14 @@ func (t *transaction) KeyAt(i int) engine.Key {
 	return t.order.shown(t.eng.Keys[i])
 }
 
+// SlotAt returns the slot of key i. It is faster than KeyAt, because copying a key that was just added stalls the processor.
+func (t *transaction) SlotAt(i int) uint16 {
+	if t.order == inOrder || t.order == inLog {
+		return t.eng.Keys[i].Slot
+	}
+	return t.KeyAt(i).Slot
+}
+
 // HashAt returns the hash and the database of key i.
 func (t *transaction) HashAt(i int) (hash uint64, database uint8) {
 	k := &t.eng.Keys[i]
