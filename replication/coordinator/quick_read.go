@@ -163,7 +163,11 @@ func (q *quickRead) need(i int) int {
 // and leave in one write.
 func (q *quickRead) choose(i int) bool {
 	var few [maxPeers]int
-	k, need := q.records.KeyAt(i), q.need(i)
+	need := q.need(i)
+	if need == 0 && q.x.Parts == nil { // the route has checked the owners of its slot
+		return true
+	}
+	k := q.records.KeyAt(i)
 	others, ok := q.contacts.others(&q.route, &k, few[:0])
 	all := q.contacts
 	others = slices.DeleteFunc(others, func(n int) bool { return all[n].state != quorum.Up })
