@@ -17,6 +17,7 @@ type ahead struct {
 	hints []hint     // of the next commands, in order
 	next  int        // index of the next hint to use
 	cmds  [][][]byte // the words of the commands
+	steps int        // no run of them takes more: see stepsOf
 
 	ready int          // the keys of the hints before this one were prefetched
 	reads []engine.Key // keys to prefetch, of commands that need values
@@ -41,6 +42,7 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 	a.hints = a.hints[:0]
 	a.next = 0
 	a.ready = 0
+	a.steps = 1
 	a.cmds = cmds
 	if len(cmds) == 1 {
 		return
@@ -74,6 +76,7 @@ func (w *worker) Ahead(s *resp.Session, cmds [][][]byte) {
 			h.key.Name = name
 		} else {
 			replica.SetKey(&h.key, database, name)
+			a.steps += bit(h.key.Slot != last.Slot)
 		}
 		if kind != notMultiSlot {
 			a.classify(i, kind)
@@ -116,6 +119,8 @@ func (w *worker) prefetchFrom(first int) {
 		}
 		w.srv.store.Prefetch(a.reads, replica.Read)
 		w.srv.store.Prefetch(a.keys, replica.MetaOnly)
+	} else if w.srv.coordinator != nil && a.hints[first].plainKind(a.cmds[first]) != notMultiSlot { // each command on the key is started
+		w.prefetchSpare(a.ready - first)
 	}
 }
 

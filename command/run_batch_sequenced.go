@@ -47,7 +47,7 @@ var errManyPages = &coordinator.Error{Text: "ERR the commands need too many page
 func (w *worker) gatherSequenced(c *call) bool {
 	a, b, f := &w.ahead, &w.batch, &c.cl.inflight
 	first := a.next - 1
-	if first < 0 || len(a.hints)-first < leastSteps || !w.mayBatchAtSequencer(c) {
+	if first < 0 || min(a.steps, len(a.hints)-first) < leastSteps || !w.mayBatchAtSequencer(c) {
 		return false
 	}
 	if f.unsequenced > 0 {

@@ -77,6 +77,7 @@ func TestWhichPipelinesGoToTheSequencer(t *testing.T) {
 		{name: "beside another pipeline", others: 1, pipeline: long},
 		{name: "a longer one beside it", others: 1, pipeline: numbered("INCR k%d", 2*stepsPerPipeline), want: 1},
 		{name: "few slots", others: 50, pipeline: hot, want: 1},
+		{name: "few slots, after a command without a key", others: 50, pipeline: append([]string{"PING"}, hot...), want: 1},
 		{name: "few slots and too few commands", pipeline: hot[1:]},
 		{name: "long runs in one slot", pipeline: append(numbered("INCR {a}%d", 32), numbered("INCR {b}%d", 32)...)},
 		{name: "times to live", pipeline: numbered("EXPIRE k%d 100", stepsPerPipeline), want: 1},

@@ -176,7 +176,7 @@ func (c *call) mayRunHere(runner seriesRunner) bool {
 	if t.Len() == 0 || !t.InOneSlot() {
 		return false
 	}
-	slot := t.KeyAt(0).Slot
+	slot := t.SlotAt(0)
 	return runner.Leads(slot) && (c.view == nil || c.view.advertised(slot))
 }
 
@@ -206,7 +206,8 @@ func (w *worker) gatherSameKey(c *call, i int) engine.Mode {
 		if !h.row.has(readonly) {
 			mode = replica.Write
 		}
-		s.commands = append(s.commands, batchCommand{row: h.row})
+		s.commands = append(s.commands, batchCommand{})
+		s.commands[len(s.commands)-1].row = h.row // a literal would be built elsewhere and copied
 	}
 	return mode
 }

@@ -240,10 +240,23 @@ func (f *inflight) release(x *started) {
 	}
 }
 
+// remove removes the keys of a command. They are neighbours, and usually the first ones.
+func (f *inflight) remove(x *started) {
+	from := 0
+	for from < len(f.keys) && f.keys[from].of != x {
+		from++
+	}
+	to := from
+	for to < len(f.keys) && f.keys[to].of == x {
+		to++
+	}
+	f.keys = slices.Delete(f.keys, from, to)
+}
+
 // complete removes a command that has completed with a reply of a size. x is nil for a batch entry.
 func (cl *client) complete(x *started, size int) {
 	f := &cl.inflight
-	f.keys = slices.DeleteFunc(f.keys, func(a pendingKey) bool { return a.of == x })
+	f.remove(x)
 	if f.order.last == x {
 		f.order.last = nil
 	}

@@ -77,7 +77,7 @@ func (c *call) needsTraits() bool {
 // traitsIn returns the traits that follow from the keys and the mode of a transaction. inLog says that it goes straight to
 // the log.
 func traitsIn(t *replica.Txn, inLog bool) (a traits) {
-	a.slot = t.KeyAt(0).Slot
+	a.slot = t.SlotAt(0)
 	a.hash, _ = t.HashAt(0)
 	if t.Len() == 1 {
 		a.set |= sameKey

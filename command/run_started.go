@@ -196,6 +196,7 @@ func (x *started) follow(before *started) bool {
 
 // proceed starts a command after the one that it follows has ended at a time.
 func (x *started) proceed(found coordinator.Found, at time.Time) {
+	prefetch.ForWriting([]prefetch.Lines{prefetch.Of(x.txn), prefetch.Of(x.next.Load())}) // they were last used a round trip ago
 	if x.reuses {
 		x.request.Known = found
 	}
