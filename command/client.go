@@ -28,17 +28,18 @@ type client struct {
 	caching  bool // CLIENT CACHING has come before the command
 	// The client's subscriptions, with numbers in the order of their creation. The hub stores the
 	// other direction.
-	topics    [topicKinds]map[string]uint64
-	topicMem  int64
-	nextTopic uint64
-	inflight  inflight
-	entry     *batchEntry          // its command in a cross-client batch, or memory for one; may be nil
-	quorum    coordinator.Quorum   // zero means the cluster's quorums
-	written   *coordinator.Written // tracks the copies of the client's last write; nil if there was none
-	nudging   nudging
-	wishes    syncWishes
-	caughtUp  bool      // its next command has waited for other members: see suspendsForMembers
-	receipts  *receipts // that the reply of its EXEC will wait for, or nil
+	topics      [topicKinds]map[string]uint64
+	topicMem    int64
+	nextTopic   uint64
+	unconfirmed unconfirmed
+	inflight    inflight
+	entry       *batchEntry          // its command in a cross-client batch, or memory for one; may be nil
+	quorum      coordinator.Quorum   // zero means the cluster's quorums
+	written     *coordinator.Written // tracks the copies of the client's last write; nil if there was none
+	nudging     nudging
+	wishes      syncWishes
+	caughtUp    bool      // its next command has waited for other members: see suspendsForMembers
+	receipts    *receipts // that the reply of its EXEC will wait for, or nil
 	// readUpTo is the end of the log that the client's replies so far depend on. wroteUpTo is the
 	// end of the part that the client may have written itself.
 	readUpTo, wroteUpTo engine.Position

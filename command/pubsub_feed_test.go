@@ -14,12 +14,13 @@ import (
 type slowMessenger struct{ waiting []slowNote }
 
 type slowNote struct {
+	to   ring.ID
 	note []byte
 	done func([]byte, error)
 }
 
-func (m *slowMessenger) Note(_ ring.ID, note []byte, done func([]byte, error)) {
-	m.waiting = append(m.waiting, slowNote{note, done})
+func (m *slowMessenger) Note(to ring.ID, note []byte, done func([]byte, error)) {
+	m.waiting = append(m.waiting, slowNote{to, note, done})
 }
 
 func (*slowMessenger) PublishTo(ring.ID, []byte, []byte) {}

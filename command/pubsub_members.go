@@ -9,11 +9,11 @@ import (
 	"github.com/rldb/rldb/ring"
 )
 
-// With forward all, a message goes to all members, so its delivery does not depend on mirrors. The reply waits for those
-// with receivers. Another member may get the message when a client has subscribed there after the reply. So it drops the
-// message if the sender has rightly found no receiver.
+// With forward all, a message goes to all members, so its delivery does not depend on mirrors. The reply to PUBLISH waits
+// for them. A script does not wait, so its message may arrive after a client has seen the reply and has subscribed. A member
+// therefore drops such a message if the sender has rightly found no receiver.
 //
-// A publication is notePublication, the kind of the topic, whether receivers were found, the life and the version of the
+// A publication is notePublication, the kind of the topic, whether it must be delivered, the life and the version of the
 // mirror in 8 bytes each, the length of the channel in 4 bytes, the channel, and the text.
 const publicationHeader = 3 + 8 + 8 + 4
 
@@ -75,7 +75,7 @@ func (s *Server) publicationRefusal(kind topicKind, channel, text []byte) string
 }
 
 // publish sends a message to its subscribers, and returns the number of those that this node knows of. from is the session
-// in whose turn that happens, or nil. If c is not nil, the reply that it writes next waits for the members with receivers.
+// in whose turn that happens, or nil. If c is not nil, the reply that it writes next waits for the other members.
 func (s *Server) publish(kind topicKind, channel, text []byte, from *resp.Session, c *call) (receivers int) {
 	switch {
 	case s.mirrorsTopics():
@@ -99,12 +99,12 @@ func (s *Server) publishElsewhere(kind topicKind, channel, text []byte, c *call)
 			s.hub.feeds.messenger.PublishTo(to.member, channel, text)
 			continue
 		}
-		note[2] = byte(bit(to.receivers > 0 || to.version == 0))
+		note[2] = byte(bit(c != nil || to.receivers > 0 || to.version == 0))
 		binary.BigEndian.PutUint64(note[3:], to.life)
 		binary.BigEndian.PutUint64(note[11:], to.version)
 		receivers += to.receivers
 		done := func([]byte, error) {}
-		if to.receivers > 0 && c != nil {
+		if c != nil {
 			if reply == nil {
 				reply = c.delayReply(len(note) > maxArgBytes) // a pipeline of large ones could fill the queue to a member
 			}
@@ -139,17 +139,56 @@ func (s *Server) takePublication(from ring.ID, note []byte) error {
 	return nil
 }
 
-// changeTopics makes the replies that the command writes next wait until the members know the client's subscriptions, and
-// its next commands too. The result must be called when the subscriptions have changed.
+// changeTopics makes the replies that the command writes next wait until the members know the client's subscriptions. The
+// result must be called when the subscriptions have changed.
 func (c *call) changeTopics() (changed func()) {
 	if !c.srv.mirrorsTopics() {
 		return func() {}
 	}
-	reply := c.delayReply(true)
+	var reply *receipts
+	if c.exec != nil {
+		reply = c.delayReply(true)
+	} else {
+		reply = c.cl.unconfirmed.add(c.s)
+	}
 	return func() {
 		c.srv.hub.feeds.send(reply)
 		reply.done()
 	}
+}
+
+// unconfirmed counts a client's changes of subscriptions that the members do not know yet. Its other commands wait for these.
+// Further changes do not, because many programs subscribe to several channels and publish without reading a confirmation.
+// Only the session's turn uses it.
+type unconfirmed struct {
+	changes int32
+	stalled bool // a command waits
+}
+
+// add counts a change, and returns the receipts that its replies wait for. The caller must call done for one.
+func (u *unconfirmed) add(s *resp.Session) *receipts {
+	u.changes++
+	later := s.Later(false) // an empty reply before the real ones
+	later.Then(func() bool {
+		u.changes--
+		if u.changes == 0 && u.stalled {
+			u.stalled = false
+			s.Resume()
+		}
+		return true
+	})
+	r := &receipts{then: later.Done}
+	r.add()
+	return r
+}
+
+// suspends reports whether a command must wait. Then the session is resumed. r is nil for an unknown command.
+func (u *unconfirmed) suspends(r *row) bool {
+	if u.changes == 0 || r != nil && r.has(pubsub|subscribed) {
+		return false
+	}
+	u.stalled = true
+	return true
 }
 
 // inMirrors adds up a number of each mirror, with forward all.

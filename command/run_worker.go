@@ -99,6 +99,9 @@ func (w *worker) Do(s *resp.Session, args [][]byte) resp.Verdict {
 	if c.cl.last.Load() != r { // a store is more expensive than a load
 		c.cl.last.Store(r)
 	}
+	if c.cl.unconfirmed.suspends(r) {
+		return resp.Stall
+	}
 	if r == nil || !ok || !r.arityOK(len(args)) {
 		w.malformed(c, r, ok)
 		return resp.Done
