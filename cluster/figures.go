@@ -84,6 +84,7 @@ func reportLogs(r *metrics.Report, c exact.Counters) {
 	r.Counter("rldb_groups", c.Groups, "Groups of commands on several slots that this node has committed as the sequencer.")
 	r.Counter("rldb_group_commands", c.GroupCommands, "Commands in these groups.")
 	r.Counter("rldb_groups_aborted", c.GroupsAborted, "Groups that this node has given up, so that their commands ran again or failed.")
+	r.Counter("rldb_log_recovered", c.Recovered, "Forwarded writes whose outcome was found after their answer was lost.")
 	r.Counter("rldb_log_reruns", c.Reruns, "Writes that ran again, as the next leader did not have them.")
 	r.Counter("rldb_log_keys_moved", c.Moved, "Keys that this node has moved to the log of their slot.")
 	r.Gauge("rldb_log_claims", c.Claims, "Entries that keep keys in the log for a while after a move or a deletion.")

@@ -61,6 +61,7 @@ func (c *call) inCluster(x *coordinator.Call, step replica.Step, command coordin
 	x.Step = step
 	x.Command = command
 	x.Quorum = c.cl.quorum
+	x.Recoverable = true
 	c.describe(x, has)
 	x.Anywhere = c.srv.Settings().Forward || c.Txn.Len() > 0 && c.Txn.KeyAt(0).Space != 0
 	x.AnySlots = c.srv.Settings().ForwardAll || c.forwarded != nil // the client's own node has decided

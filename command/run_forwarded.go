@@ -262,7 +262,7 @@ func (x *forwarded) Decide(t *replica.Txn) {
 	}
 }
 
-// Foresee implements exact.Foreseer, for simple read-modify-writes whose end nobody here waits for.
+// Foresee implements exact.EarlyResult, for simple read-modify-writes whose end nobody here waits for.
 func (x *forwarded) Foresee() [][]byte {
 	c, r := x.call, &x.request
 	if x.kind != forOne && x.kind != forBatch || !c.row.has(batchable) || !c.Txn.Writes() || r.Overwrite ||
@@ -270,6 +270,34 @@ func (x *forwarded) Foresee() [][]byte {
 		return nil
 	}
 	return x.result(nil)
+}
+
+// Result implements exact.Receipted.
+func (x *forwarded) Result() [][]byte { return x.result(nil) }
+
+// Publishes implements exact.Receipted.
+func (x *forwarded) Publishes() bool {
+	for a := range x.scriptRuns {
+		if len(a.messages) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// scriptRuns yields what the scripts of the last run have called, if that counts.
+func (x *forwarded) scriptRuns(yield func(*called) bool) {
+	if x.kind != forExec {
+		if x.call.called != nil {
+			yield(x.call.called)
+		}
+		return
+	}
+	for _, r := range x.exec.results {
+		if r.called != nil && x.exec.panicked == nil && !yield(r.called) {
+			return
+		}
+	}
 }
 
 // Done implements replica.Step.
@@ -287,6 +315,9 @@ func (x *forwarded) Done(t *replica.Txn) {
 	default:
 		srv.store.Changed(int64(t.Changes()))
 		places := srv.waits.placesOf(t)
+		for a := range x.scriptRuns {
+			srv.calledElsewhere(a)
+		}
 		result := x.result(srv.waits.unwatch(places, x.from))
 		srv.wakeAt(places, func() {
 			x.done(result, pos, nil)
@@ -322,7 +353,6 @@ func (x *forwarded) result(added []place) [][]byte {
 		msg.putChanged(c.Txn)
 		return msg.encode()
 	}
-	c.srv.calledElsewhere(c.called)
 	msg.put(bit(c.Failed), int(c.hits), int(c.misses), len(c.versions)+bit(c.sighting != 0))
 	if c.sighting != 0 { // in the place of a version, which reads do not have
 		msg.putNumber(uint64(c.sighting))
@@ -353,18 +383,13 @@ func (x *forwarded) putExec(msg *message) {
 	msg.put(bit(e.aborted), min(e.body, e.call.W.Len()), len(e.results))
 	msg.putWord([]byte(failure))
 	for _, r := range e.results {
-		if e.panicked == nil {
-			e.call.srv.calledElsewhere(r.called)
-		}
 		msg.put(r.end, bit(r.failed), int(r.hits), int(r.misses))
 	}
 }
 
-// calledElsewhere ends the script of a forwarded command. a is nil if there was none.
+// calledElsewhere ends the script of a forwarded command.
 func (s *Server) calledElsewhere(a *called) {
-	if a != nil {
-		s.stats.add(a.samples)
-		s.monitors.push(nil, a.lines)
-		s.publishAll(a.messages, nil)
-	}
+	s.stats.add(a.samples)
+	s.monitors.push(nil, a.lines)
+	s.publishAll(a.messages, nil)
 }

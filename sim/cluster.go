@@ -32,6 +32,7 @@ type Options struct {
 	Logs      bool          // the slots have logs, as when all members have them. Clients then also work on objects
 	Contest   bool          // each owner takes itself for the primary, and all clients use the same few keys for a while
 	Groups    bool          // clients run transactions on several slots, and faults are aimed at their steps; needs Logs
+	Receipts  bool          // nodes recover the results of forwarded writes, as with forward all; needs Logs
 	Older     int           // so many nodes run version 0.2.0 until their first restart
 	Schedule  *Schedule     // if not nil, it takes the place of the clients and of the faults above
 	Finale    Finale        // what an operator does after the checks, before they are repeated
@@ -63,6 +64,7 @@ func OptionsOf(seed uint64) Options {
 func OptionsWithLogs(seed uint64) Options {
 	o := OptionsOf(seed)
 	o.Logs, o.Think = true, o.Think/2
+	o.Receipts = seed%2 == 1
 	if seed/8%4 == 3 {
 		o.Nodes = max(o.Nodes, 5)
 		o.N = 5

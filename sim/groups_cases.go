@@ -38,6 +38,8 @@ const (
 	jobMoved         = "an element moves between slots"
 	boxMoved         = "a value with pages moves between slots"
 	doubtResolved    = "a group takes effect although its client is in doubt"
+	groupRecovered   = "a client gets the result of a group from a receipt"
+	slotRecovered    = "a client gets the result of a command on one slot from a receipt"
 	verdictCommitted = "a leader receives the verdict committed"
 	verdictRunning   = "a leader receives the verdict running"
 	verdictAborted   = "a leader receives the verdict aborted"
@@ -48,6 +50,7 @@ var groupCases = []string{
 	deposedLocks, deposedPrepares, deposedCommits, deposedJudges, latePrepare, lateFinish, lateLock, ringInIntent, copyInIntent,
 	oldIntent, setMeetsLock, expiryMeetsLock, evictMeetsLock, flushMeetsLock, watchedCame, watchedStayed, killedAmong, tooMuchAmong,
 	undeclaredKey, sumKept, jobMoved, boxMoved, doubtResolved, verdictCommitted, verdictRunning, verdictAborted,
+	groupRecovered, slotRecovered,
 }
 
 // reach counts a case.

@@ -116,12 +116,12 @@ func (g *groups) checkOrder() {
 	g.casesOfOrder(s.order)
 }
 
-// checkRun checks a run that counts. With an early answer, the leader of one slot may die before it publishes.
+// checkRun checks a run that counts. With an early answer or a receipt, a leader may die before it publishes.
 func (g *groups) checkRun(r *run) {
 	if r.wrong != "" {
 		g.w.fault("%s: %v", r.wrong, r.x)
 	}
-	if r.published > 1 || r.published == 0 && r.inGroup && r.x.end == ok {
+	if r.published > 1 || r.published == 0 && r.inGroup && r.x.publishes() && r.x.end == ok && !r.recovered {
 		g.w.fault("a message is published %d times: %v", r.published, r.x)
 	}
 }
@@ -148,7 +148,7 @@ type search struct {
 }
 
 // mostDeadEnds ends a search. Right histories need far fewer.
-const mostDeadEnds = 20_000
+const mostDeadEnds = 500_000
 
 func newSearch(all []*effect) *search {
 	s := &search{all: all, placed: make([]byte, len(all)), deepest: -1}

@@ -147,7 +147,7 @@ func (a *attempt) start(b *coordinator.Batch) {
 	defer func() { a.g.setting = false }()
 	a.at.replication.Coordinator().Start(&coordinator.Call{
 		Txn: t, Step: a, Command: a, Batch: b, Overwrite: a.g.setting, Collections: !x.plain, Looks: !x.plain,
-		Separate: len(x.keys) == 1 && x.name != watch, Anywhere: true, AnySlots: true,
+		Separate: len(x.keys) == 1 && x.name != watch, Anywhere: true, AnySlots: true, Recoverable: true,
 	})
 }
 
@@ -158,6 +158,9 @@ func (a *attempt) Words() [][]byte { return [][]byte{strconv.AppendInt(nil, int6
 func (a *attempt) Ran(result [][]byte) error {
 	number, err := strconv.Atoi(string(result[0]))
 	a.last, a.here = a.g.runs[number], false
+	a.last.recovered = len(result) > 1
+	a.g.reachIf(a.last.recovered && a.last.inGroup, groupRecovered)
+	a.g.reachIf(a.last.recovered && !a.last.inGroup, slotRecovered)
 	return err
 }
 
@@ -168,6 +171,19 @@ func (a *attempt) Foresee() [][]byte {
 	}
 	return a.results()
 }
+
+// Result implements exact.Receipted. A further word tells Ran where the result comes from.
+func (a *attempt) Result() [][]byte {
+	if a.last == nil {
+		return nil
+	}
+	return append(a.results(), []byte("receipt"))
+}
+
+// Publishes implements exact.Receipted. Half of the transactions have a message.
+func (a *attempt) Publishes() bool { return a.x.publishes() }
+
+func (x *transaction) publishes() bool { return x.number%2 == 0 }
 
 // results returns what Ran reads.
 func (a *attempt) results() [][]byte {
@@ -206,7 +222,7 @@ func (a *attempt) Decide(t *replica.Txn) {
 
 // Done implements replica.Step. As in package command, the node that has run a transaction publishes its messages.
 func (a *attempt) Done(t *replica.Txn) {
-	if t.Err() == nil && a.here {
+	if t.Err() == nil && a.here && a.x.publishes() {
 		a.last.published++
 	}
 	if a.served != nil {
@@ -237,6 +253,7 @@ type run struct {
 	refused   bool     // it is an EXEC, and a version has changed
 	wrong     string   // what it has seen that must not be, if the run counts
 	published int
+	recovered bool // the client has got its result from a receipt
 }
 
 func (r *run) String() string { return fmt.Sprint("run ", r.number, " ", r.uses) }

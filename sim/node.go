@@ -143,6 +143,7 @@ func (p *process) replicate(log *slog.Logger) {
 		// A newcomer has never been in another cluster here, so it cannot tell by that that it has lost nothing.
 		own.Logs = &replication.Logs{Keeper: &n.disk.logs, Serve: p.serve, Lost: n.disk.logs != nil && !p.intact()}
 		own.Logs.SetAside = n.setAside
+		own.Logs.Spans = func() bool { return o.Receipts }
 	}
 	if g := n.council.c.groups; g != nil {
 		g.wire(p, &own)

@@ -292,3 +292,9 @@ func (o *operation) Foresee() [][]byte {
 	}
 	return o.results()
 }
+
+// Result implements exact.Receipted.
+func (o *operation) Result() [][]byte { return o.results() }
+
+// Publishes implements exact.Receipted.
+func (o *operation) Publishes() bool { return false }

@@ -178,7 +178,7 @@ func (o *operation) call() *coordinator.Call {
 	return &coordinator.Call{
 		Txn: t, Step: o, Overwrite: o.verb == set || o.verb == setex, Command: o, Batch: o.batch, Quorum: o.quorum,
 		Collections: collections, Looks: collections && blocks, Exact: o.exact, Separate: len(o.keys) == 1,
-		Anywhere: p.node.o.Logs && o.number%2 == 0,
+		Anywhere: p.node.o.Logs && o.number%2 == 0, Recoverable: true,
 	}
 }
 

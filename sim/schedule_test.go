@@ -13,6 +13,7 @@ type kindOfSchedule struct {
 	name string
 	Schedule
 	sloppy, changes bool
+	receipts        bool // also with even seeds
 }
 
 func (k kindOfSchedule) options(seed uint64, owners int) Options {
@@ -21,6 +22,7 @@ func (k kindOfSchedule) options(seed uint64, owners int) Options {
 		k.Rounds = 4
 	}
 	o := OptionsOfASchedule(seed, owners, k.Schedule, k.sloppy, k.changes)
+	o.Receipts = k.receipts || seed%2 == 1
 	o.Repeat = fmt.Sprintf("go test ./sim -v -run 'TestSchedules/%s/%d' -seed %d", k.name, owners, seed)
 	return o
 }
@@ -66,6 +68,12 @@ func (k kindOfSchedule) only(verbs ...verb) kindOfSchedule {
 	return k
 }
 
+// withReceipts returns a kind of schedule in which the nodes always recover lost answers.
+func (k kindOfSchedule) withReceipts() kindOfSchedule {
+	k.receipts = true
+	return k
+}
+
 // brokenRules are faults of the logs, and the schedules that notice them.
 var brokenRules = []struct {
 	name   string
@@ -87,6 +95,8 @@ var brokenRules = []struct {
 	{"a node runs a command and seems to refuse it", restarts, 3, Bugs{LogBugs: LogBugs{NotSent: true}}},
 	{"an old copy counts", kindOfSchedule{Schedule: Schedule{Lossy: true, Cuts: true, Copies: true}}, 3, Bugs{NoMarks: true}},
 	{"a follower takes an early answer without the write", partitions.only(swap), 3, Bugs{Logs: exact.Faults{NoWait: true}}},
+	{"a batch runs in any term", partitions.only(swap).withReceipts(), 3, Bugs{Logs: exact.Faults{NoFence: true}}},
+	{"a tentative receipt is trusted", partitions.withReceipts(), 3, Bugs{Logs: exact.Faults{NoSecondLook: true}}},
 	{"half a copy counts", pieces.only(swap), 3, Bugs{Logs: exact.Faults{HalfCounts: true}}},
 	{"half a copy hides the writes that it was made of", pieces.only(swap), 5,
 		Bugs{LogBugs: LogBugs{NoOldLog: true}, Logs: exact.Faults{NoBackout: true}}}, // either rule suffices here

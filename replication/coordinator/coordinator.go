@@ -143,7 +143,12 @@ type Call struct {
 	// answered only if it cannot have missed a write of the log.
 	Exact bool
 
+	// Recoverable says that the command does nothing outside its transaction, and that another node runs it with a step
+	// that is an exact.Receipted.
+	Recoverable bool
+
 	c        *Coordinator
+	receipt  int // see exact.Job
 	job      exact.Job
 	number   uint64 // of the write, for Written
 	reserved uint64 // the number that a part must use, or 0
@@ -171,11 +176,14 @@ func (c *Coordinator) Start(x *Call) {
 		c.startParts(x)
 		return
 	}
+	if x.Batch != nil {
+		x.receipt = x.Batch.Receipt()
+	}
 	if t.Len() > 1 && !t.InOneSlot() || x.Batch != nil && x.Batch.Sequenced {
 		c.startAcross(x)
 		return
 	}
-	logged := !x.beside && c.needsLog(x)
+	logged := !x.beside && c.needsLog(x) || x.receipt != 0
 	r, err := c.routeOf(t.SlotAt(0), x.Quorum, !logged && (x.Overwrite || !t.Writes()))
 	if away := r.away || errors.Is(err, ErrMoved); (away || err == errNotOwner) && x.Batch != nil {
 		err = ErrElsewhere

@@ -67,6 +67,10 @@ func (c *Coordinator) follows(keys []engine.Key) bool {
 	return false
 }
 
+// refused reports whether a batch must go elsewhere. Its plain writes must not overtake the refused jobs, so they follow these
+// into the log. It must be called after follows, because a job may be refused and end at any time. b may be nil.
+func refused(b *Batch) bool { return b != nil && b.Refused() }
+
 // startLogged gives a call to the log.
 func (c *Coordinator) startLogged(x *Call) {
 	switch {
@@ -87,7 +91,8 @@ func (c *Coordinator) jobOf(x *Call) *exact.Job {
 		x.number = x.enter()
 	}
 	x.job = exact.Job{Txn: x.Txn, Step: x.Step, Command: x.Command, Batch: x.Batch, End: (*loggedCall)(x), Separate: x.Separate,
-		AnySlots: x.AnySlots}
+		AnySlots: x.AnySlots, Receipt: x.receipt}
+	x.job.Recoverable = x.Recoverable && x.Batch == nil && (c.needsLog(x) || !x.Txn.InOneSlot())
 	return &x.job
 }
 

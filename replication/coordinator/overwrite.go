@@ -32,6 +32,7 @@ type overwrite struct {
 	err     error    // of decide
 	stored  bool     // the records are stored here, and perhaps elsewhere
 
+	batch        *Batch     // in which another node has sent it; may be nil
 	diverts      bool       // it goes to the log instead if a key is there
 	beside       bool       // it stays beside the log, because that has no majority
 	clears       bool       // it belongs to a Clear, which deletes the logged values by itself
@@ -52,6 +53,7 @@ func (c *Coordinator) startWrite(x *Call, r route) {
 		x.Txn.TouchNow()
 		w := newOverwrite(r, ownKeys(x.Txn), x.decide)
 		w.diverts, w.beside = !x.beside, x.beside
+		w.batch = x.Batch
 		w.start(x, w.run)
 	}
 }
@@ -97,7 +99,7 @@ func (w *overwrite) runAlone(written *Written) error {
 
 // store stores the records here, and returns to which replicas to send them.
 func (w *overwrite) store() ([]quorum.Effect, error) {
-	if w.diverts && w.c.follows(w.keys) {
+	if w.diverts && (w.c.follows(w.keys) || refused(w.batch)) {
 		return nil, errLogged
 	}
 	if w.beside {

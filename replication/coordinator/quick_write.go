@@ -122,7 +122,7 @@ func (q *quickWrite) begin() {
 	q.records.Reset(q.c.store, replica.Write, q)
 	for i := range q.keys {
 		q.records.Key(q.keys[i].key[0])
-		if q.c.follows(q.keys[i].key[:]) {
+		if q.c.follows(q.keys[i].key[:]) || refused(q.x.Batch) {
 			q.logged |= 1 << i
 		}
 	}
@@ -401,7 +401,7 @@ func (q *quickWrite) passOn(i int) {
 func (q *quickWrite) overwrite(x *Call) *overwrite {
 	q.c.begin()
 	w := newOverwrite(q.at(x.Txn.KeyAt(0).Slot), ownKeys(x.Txn), x.decide)
-	w.diverts = true
+	w.diverts, w.batch = true, x.Batch
 	w.copies.written, w.copies.number = x.Written, q.number
 	if q.parts != nil {
 		w.copies.number = x.enter()

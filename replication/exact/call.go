@@ -57,7 +57,7 @@ func (c *caller) try() {
 // sendPart sends the job of a group to an owner of the slot.
 func (s *slot) sendPart(to ring.ID, j *Job, done func(results)) {
 	s.report(j, Sent, nil)
-	s.l.send(to, s.n, []*Job{j}, func(r results) {
+	s.l.send(to, s.n, nil, []*Job{j}, func(r results) {
 		if !r.lost && !r.refused(0) {
 			s.report(j, Answered, nil)
 		}

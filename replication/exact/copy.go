@@ -223,6 +223,9 @@ func (c *copying) resume(r slotlog.Request) {
 	f, l := c.f, c.f.l
 	l.s.mu.Lock()
 	r.Before, r.Version, r.Time = l.s.state.Version, l.s.state.Version, l.s.l.o.Store.Clock().Last()
+	if r.Kind == slotlog.Finish && l.s.l.advanced.Load() && len(r.Body)+l.s.receipts.Large() <= pieceBytes+maxReceipts {
+		r.Receipts = l.s.receipts.AppendAll(nil, r.Version)
+	}
 	seq := l.seq
 	f.copy = nil
 	f.streams = true

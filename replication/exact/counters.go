@@ -5,7 +5,7 @@ import "sync/atomic"
 // counts are the totals of Counters.
 type counts struct {
 	commands, forwarded, elections, moved, reruns, inDoubt, noMajority, copies, copiedBytes atomic.Int64
-	groups, groupCommands, groupsAborted                                                    atomic.Int64
+	recovered, groups, groupCommands, groupsAborted                                         atomic.Int64
 }
 
 // Counters are totals since the start, and current values.
@@ -17,6 +17,7 @@ type Counters struct {
 	Elections   int64 // terms that it has won
 	Moved       int64 // keys that it has moved to a log
 	Reruns      int64 // commands that ran again, because their write was not in the next leader's log
+	Recovered   int64 // forwarded commands whose fate was found after their answer was lost
 	InDoubt     int64 // commands that ended with ErrInDoubt
 	NoMajority  int64 // and with ErrNoMajority
 	Copies      int64 // times that it has compared a follower's entries with its own
@@ -37,6 +38,6 @@ func (l *Log) Counters() Counters {
 		Moved: c.moved.Load(), Reruns: c.reruns.Load(), InDoubt: c.inDoubt.Load(), NoMajority: c.noMajority.Load(),
 		Copies: c.copies.Load(), CopiedBytes: c.copiedBytes.Load(), Claims: l.logged.Claims(), Open: l.open.Load(),
 		Advanced: l.advanced.Load(), Groups: c.groups.Load(), GroupCommands: c.groupCommands.Load(),
-		GroupsAborted: c.groupsAborted.Load(),
+		GroupsAborted: c.groupsAborted.Load(), Recovered: c.recovered.Load(),
 	}
 }

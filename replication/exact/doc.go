@@ -19,8 +19,8 @@
 // slot holds it for the group meanwhile (hold.go, inquire.go).
 //
 // A leader that is deposed asks its successor which of its writes have taken effect, and runs the other jobs again
-// (doubt.go). A follower that has missed writes gets what differs (copy.go). Surveys find such followers in slots that
-// nobody uses (survey.go).
+// (doubt.go). A node that loses the answer to forwarded writes asks for their receipts (receipt.go, recover.go). A follower
+// that has missed writes gets what differs (copy.go). Surveys find such followers in slots that nobody uses (survey.go).
 //
 // A slot is a state machine. Code that changes its state then calls slot.drive, which asks slot.next for one action after
 // the other, and begins each without the lock.

@@ -124,9 +124,18 @@ func (j *Job) endInDoubt(toReads error) {
 }
 
 // outcome asks the present leader for the number of the last write of a term that is in the log.
-//
-// The question does not wait in the queue of this node's jobs, because those wait for its answer.
 func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) {
+	j := s.l.newJob(opOutcome, nil, uint64(term), func(*Job, error) {})
+	err = s.askLeader(t, j)
+	if err != nil || j.number == 0 {
+		return 0, ErrInDoubt
+	}
+	return j.number - 1, nil
+}
+
+// askLeader has the present leader run a job that changes nothing. The job does not wait in the queue of this node's jobs,
+// because those wait for its result.
+func (s *slot) askLeader(t task.Tasks, j *Job) error {
 	l := s.l
 	for since := l.ticks.Load(); l.ticks.Load()-since <= patience && !l.closed(); {
 		v := l.view.Load()
@@ -136,18 +145,18 @@ func (s *slot) outcome(t task.Tasks, term slotlog.Term) (end uint64, err error) 
 		if owners := l.owners(v, s.n); to.IsZero() || !l.reaches(v, &owners) {
 			break
 		}
-		j := l.newJob(opOutcome, nil, uint64(term), func(*Job, error) {})
 		r, _ := await(t, func(done func(results, error)) {
-			l.send(to, s.n, []*Job{j}, func(r results) { done(r, nil) })
+			l.send(to, s.n, nil, []*Job{j}, func(r results) { done(r, nil) })
 		})
 		if r.refused(0) {
 			s.change(func() { s.redirected(to, r.via) })
-		} else if err := r.give(0, j); err == nil && j.number > 0 {
-			return j.number - 1, nil
-		} else if err == nil || err == ErrNoMajority {
-			break
+		} else {
+			err := r.give(0, j)
+			if err == nil || err == ErrNoMajority {
+				return err
+			}
 		}
 		_ = task.Pause(l.ctx, t, l.tick()/20)
 	}
-	return 0, ErrInDoubt
+	return ErrInDoubt
 }

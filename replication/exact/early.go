@@ -58,6 +58,7 @@ func (l *leadership) noteEarly(j *Job, journal *replica.Journal) {
 	if b.earlyResults == 1 {
 		b.term = l.term
 		b.early = append(binary.AppendUvarint(append(make([]byte, 0, 256), kindRun, version, early), uint64(l.term)), 0)
+		b.early = b.appendVersion(b.early)
 	}
 	// A read counts only with a later write.
 	b.early = r.append(b.early)
@@ -123,7 +124,10 @@ func (s *slot) confirmEarly() action {
 // verify finds out which jobs of an early answer have taken effect. The others count as refused.
 func (s *slot) verify(t task.Tasks, r results) results {
 	end, err := s.outcome(t, r.term)
-	r.lost = err != nil
+	if err != nil {
+		r.lost, r.all = true, nil
+		return r
+	}
 	for i, x := range slices.Backward(r.all) {
 		if x.number != 0 && x.number <= end {
 			break

@@ -330,6 +330,8 @@ func (s *slot) accept(r *slotlog.Request) {
 		s.backout = min(s.backout, canBackOut)
 	case slotlog.Append:
 		s.remember(r)
+		s.keepReceipts(r)
+		s.heard = r.Version
 		s.copy, s.behind = 0, s.behind && r.Version.Term != r.Term
 	case slotlog.Confirm:
 		s.behind = false
@@ -337,6 +339,7 @@ func (s *slot) accept(r *slotlog.Request) {
 		s.forget(-1)
 	case slotlog.Finish:
 		s.forget(-1)
+		s.keepReceipts(r)
 		s.discardLater()
 		s.copy, s.behind = 0, false
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/slotlog"
+	"github.com/rldb/rldb/replication/task"
 	"github.com/rldb/rldb/ring"
 )
 
@@ -15,10 +16,11 @@ import (
 //
 // A message of kindRun has the number of the batch, the slot, and for each job its op, its argument and its words. The
 // words of other ops than opCommand are their keys, each after a byte for its space. The jobs of groups have a
-// slotlog.GroupMessage before those.
+// slotlog.GroupMessage before those. A batch with a fence has versionAdvanced. Its slot is followed by the name of
+// its sender in 8 bytes, and by the term: see recover.go.
 //
-// The outcome of a batch has the owner that leads instead, or nothing, and for each job a code, a number and words. The
-// first byte of an answer says what follows:
+// The outcome of a batch has the owner that leads instead, or nothing, and for each job a code, a number and words. With a
+// fence, the leader's version follows the owner; it may be zero. The first byte of an answer says what follows:
 //
 //	0  a piece of the outcome, which is empty if the jobs have not ended; kindAwait and the batch's number ask for more
 //	1  the rest of the outcome
@@ -39,6 +41,7 @@ const (
 	refused   // it has had no effect, and must be sent again
 	failed    // the word is the error
 	codes
+	unsure = codes // the answer was lost, so it may have run. This code is never sent
 )
 
 // result is the end of a job at another node.
@@ -50,18 +53,31 @@ type result struct {
 
 // results are the ends of the jobs of a batch.
 type results struct {
-	sent int // the number of jobs that fitted into the batch
-	all  []result
-	via  ring.ID      // the owner that leads instead; may be zero
-	lost bool         // there is no answer, so the jobs may have run
-	term slotlog.Term // of an early answer, or 0
+	batch   slotlog.BatchID // its name, if it had a fence
+	sent    int             // the number of jobs that fitted into the batch
+	all     []result        // nil: the batch was not sent, or nothing is known
+	via     ring.ID         // the owner that leads instead; may be zero
+	lost    bool            // there is no answer
+	term    slotlog.Term    // of an early answer, or 0
+	version slotlog.Version // of the leader, if the batch had a fence; may be zero
 }
 
-func (r *results) refused(i int) bool { return !r.lost && (r.all == nil || r.all[i].code == refused) }
+// code returns the code of the i-th job.
+func (r *results) code(i int) int {
+	switch {
+	case i < len(r.all):
+		return r.all[i].code
+	case r.lost && i < r.sent:
+		return unsure
+	}
+	return refused
+}
+
+func (r *results) refused(i int) bool { return r.code(i) == refused }
 
 // give passes the i-th result to its job, and returns the job's error.
 func (r *results) give(i int, j *Job) error {
-	if r.lost {
+	if r.code(i) == unsure {
 		return ErrInDoubt
 	}
 	switch x := &r.all[i]; {
@@ -76,6 +92,9 @@ func (r *results) give(i int, j *Job) error {
 		var err error
 		j.part.answer, err = slotlog.DecodeGroupMessage(slices.Concat(x.words...))
 		return err
+	case j.op == opReceipts:
+		j.number, j.question.receipts = x.number, slices.Concat(x.words...)
+		return nil
 	default:
 		j.number = x.number
 		return nil
@@ -105,12 +124,17 @@ func (s *slot) forward(to ring.ID) action {
 	for s.own.head != nil && s.own.head.op != opCatchUp && len(jobs) < batchJobs {
 		jobs = append(jobs, s.own.pop())
 	}
+	fence := s.fenceFor(jobs)
 	return actionFunc(func() {
 		done := func(r results) { s.forwarded(to, jobs, r) }
-		s.l.send(to, s.address(), jobs, func(r results) {
-			if r.term != 0 && !r.lost {
+		sentAt := s.l.o.Store.Clock().Latest()
+		s.l.send(to, s.address(), fence, jobs, func(r results) {
+			switch {
+			case r.lost && fence != nil:
+				s.l.inline(func(t task.Tasks) { done(s.recover(t, jobs, r, *fence, sentAt)) })
+			case r.term != 0 && !r.lost:
 				s.awaitWrites(r, done)
-			} else {
+			default:
 				done(r)
 			}
 		})
@@ -142,17 +166,18 @@ func (s *slot) forwardCatchUp(to ring.ID, j *Job) action {
 		s.mu.Unlock()
 		retry.begin()
 	}
-	return actionFunc(func() { s.l.send(to, s.n, []*Job{j}, ended) })
+	return actionFunc(func() { s.l.send(to, s.n, nil, []*Job{j}, ended) })
 }
 
 // forwarded ends the jobs that have run at another owner, and queues the others again.
 func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 	var again []*Job
 	for i, j := range jobs {
+		repeatable := r.refused(i) || r.code(i) == unsure && !j.writes && j.op != opDelete // a late deletion could remove a new value
 		switch {
-		case r.lost && i < r.sent && j.readsBefore(jobs[i+1:r.sent]):
+		case repeatable && r.lost && r.overtaken(jobs, i):
 			j.end(errReadLost)
-		case i >= r.sent, r.refused(i), r.lost && !j.writes && j.op != opDelete: // a late deletion could remove a new value
+		case repeatable:
 			again = append(again, j)
 		default:
 			if j.op == opCommand {
@@ -166,8 +191,18 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 		s.own.prepend(j)
 	}
 	s.forwarding = false
+	if r.version.Term != 0 {
+		s.heard = r.version
+	}
 	if !r.lost && !r.refused(r.sent-1) {
 		s.failures, s.avoided = 0, nil
+		s.wrongFences = 0
+		s.drive()
+		return
+	}
+	if r.version.Term != 0 && r.version.Term != s.fence.Term && r.via.IsZero() { // only the fence was wrong
+		s.wrongFences++
+		s.failures = 0
 		s.drive()
 		return
 	}
@@ -182,15 +217,21 @@ func (s *slot) forwarded(to ring.ID, jobs []*Job, r results) {
 	x.begin()
 }
 
-// errReadLost ends a read that cannot be sent again, because it might see a later write of its own connection.
-var errReadLost = &Error{"TRYAGAIN the answer to the read was lost; nothing was applied"}
+// errReadLost ends a command without an effect that cannot be sent again, because it might see a later write of its own connection.
+var errReadLost = &Error{"TRYAGAIN the answer to the command was lost; nothing was applied"}
 
-// readsBefore reports whether a job only reads, and one of some later jobs is a write of the same connection.
-func (j *Job) readsBefore(later []*Job) bool {
-	if j.op != opCommand || j.writes || j.Txn.Origin == 0 {
+// overtaken reports whether a later write of the i-th job's connection may have taken effect.
+func (r *results) overtaken(jobs []*Job, i int) bool {
+	j := jobs[i]
+	if j.op != opCommand || j.Txn.Origin == 0 {
 		return false
 	}
-	return slices.ContainsFunc(later, func(x *Job) bool { return x.writes && x.Txn.Origin == j.Txn.Origin })
+	for n := i + 1; n < r.sent; n++ {
+		if x := jobs[n]; x.writes && x.Txn.Origin == j.Txn.Origin && !r.refused(n) {
+			return true
+		}
+	}
+	return false
 }
 
 // redirected notes that an owner has not run jobs. via is the one that it has named instead, or zero.
@@ -205,15 +246,23 @@ func (s *slot) redirected(by, via ring.ID) {
 	}
 }
 
-// send has another owner, or this node, run the first of some jobs.
-func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
+// send has another owner, or this node, run the first of some jobs. fence may be nil.
+func (l *Log) send(to ring.ID, slot uint16, fence *slotlog.Version, jobs []*Job, done func(results)) {
 	id := l.batchID.Add(1)
 	buffer := changeBuffers.Get().(*[]byte)
 	b := binary.AppendUvarint(binary.AppendUvarint(append((*buffer)[:0], kindRun, version), id), uint64(slot))
+	name := slotlog.BatchID{Number: id}
+	if fence != nil {
+		b[1], name.Sender = versionAdvanced, l.senderName(slot)
+		b = binary.AppendUvarint(appendFixed(b, name.Sender), uint64(fence.Term))
+	}
 	sent := 0
 	for _, j := range jobs {
-		before := len(b)
-		b = slotlog.AppendWords(binary.AppendUvarint(append(b, byte(j.op)), j.arg), j.words())
+		before, arg := len(b), j.arg
+		if fence != nil && j.recoverable() {
+			arg = withReceipt
+		}
+		b = slotlog.AppendWords(binary.AppendUvarint(append(b, byte(j.op)), arg), j.words())
 		if sent > 0 && len(b) > batchBytes {
 			b = b[:before]
 			break
@@ -248,12 +297,17 @@ func (l *Log) send(to ring.ID, slot uint16, jobs []*Job, done func(results)) {
 			}
 			r = slotlog.NewReader(pieces)
 		}
-		x := results{sent: sent, all: make([]result, sent), term: term}
+		x := results{batch: name, sent: sent, all: make([]result, sent), term: term}
 		copy(x.via[:], r.Bytes())
+		if fence != nil {
+			x.version = r.Version()
+		}
 		for i := range x.all {
 			x.all[i] = result{r.Below(codes), r.Number(), r.Words()}
 		}
-		x.lost = err != nil || r.End() != nil
+		if err != nil || r.End() != nil {
+			x = results{batch: name, sent: sent, lost: true}
+		}
 		done(x)
 	}
 	call(b)
@@ -268,8 +322,14 @@ func (j *Job) words() (words [][]byte) {
 	if j.op == opCommand {
 		return j.Command.Words()
 	}
+	if j.question != nil {
+		return [][]byte{j.question.encode()}
+	}
 	if j.part != nil {
 		words = append(words, j.part.Append(nil))
+	}
+	if j.op == opCommit && j.part.receipts != nil {
+		words = append(words, j.part.receipts)
 	}
 	for _, k := range j.keys {
 		words = append(words, append([]byte{k.Space}, k.Name...))

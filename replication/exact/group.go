@@ -257,13 +257,16 @@ func (g *group) prepare() bool {
 	return false
 }
 
-// commit writes the commit entry, if the group has changed something.
+// commit writes the commit entry, if the group has changed something. The receipts go with that write.
 func (g *group) commit() bool {
-	if len(g.written) == 0 {
+	receipts := g.receipts()
+	if len(g.written) == 0 && receipts == nil {
 		return true
 	}
 	c := slotlog.Commit{Slots: g.written, Finished: g.l.sequencer.takeFinished()}
-	_, err := g.l.runHere(g.t, g.l.newPart(opCommit, slotlog.GroupMessage{Group: g.id, Body: c.Append(nil)}, nil, 0))
+	commit := g.l.newPart(opCommit, slotlog.GroupMessage{Group: g.id, Body: c.Append(nil)}, nil, 0)
+	commit.part.receipts = receipts
+	_, err := g.l.runHere(g.t, commit)
 	switch {
 	case err == ErrInDoubt: // the leaders of the slots will ask
 		for _, j := range g.jobs {

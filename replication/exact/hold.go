@@ -14,7 +14,7 @@ import (
 // A group asks for the lock of a slot once, and gives up if the answer is lost. So its ID identifies the very lock that it
 // has read under.
 
-// The words of a group's job are a slotlog.GroupMessage, followed by keys.
+// The words of a group's job are a slotlog.GroupMessage, followed by keys, or by the receipts of a commit.
 
 // floorTicks is how long a slot remembers the latest group. The terms of a sequencer begin again if all owners of its
 // slot lose their data.
@@ -59,9 +59,10 @@ func (s *slot) heardOf(g slotlog.Group) {
 // part is what a job of a group has beyond other jobs.
 type part struct {
 	slotlog.GroupMessage
-	fetch  *replica.Fetch
-	answer slotlog.GroupMessage // of opLock and opFetch; its time is the last one that the slot has used
-	yields int32                // of opLock: how many jobs of the leader's own clients may still run before it
+	fetch    *replica.Fetch
+	answer   slotlog.GroupMessage // of opLock and opFetch; its time is the last one that the slot has used
+	yields   int32                // of opLock: how many jobs of the leader's own clients may still run before it
+	receipts []byte               // of opCommit: see slotlog.Request.Receipts
 }
 
 // ofGroup reports whether an op is a request of a group, or about one.
@@ -69,7 +70,7 @@ func (o op) ofGroup() bool { return o >= opLock && o <= opVerdict }
 
 // urgent reports whether a job runs before the commands, and also while a group holds the slot. The end of a hold may
 // depend on each of these.
-func (o op) urgent() bool { return o == opOutcome || o.ofGroup() && o != opLock }
+func (o op) urgent() bool { return o == opOutcome || o == opReceipts || o.ofGroup() && o != opLock }
 
 // newPart returns a job for a group.
 func (l *Log) newPart(o op, m slotlog.GroupMessage, keys []engine.Key, arg uint64) *Job {
@@ -83,12 +84,16 @@ func (l *Log) readPart(slot uint16, o op, arg uint64, words [][]byte) (*Job, err
 		return nil, slotlog.ErrFormat
 	}
 	m, err := slotlog.DecodeGroupMessage(words[0])
+	var receipts []byte
+	if o == opCommit && len(words) == 2 {
+		words, receipts = words[:1], words[1]
+	}
 	keys, ok := keysOf(slot, words[1:])
 	if err != nil || !ok || (len(keys) > 0) != (o == opLock || o == opFetch) {
 		return nil, slotlog.ErrFormat
 	}
 	l.o.Store.Clock().Observe(m.Time)
-	j := &Job{op: o, keys: keys, arg: arg, part: &part{GroupMessage: m}}
+	j := &Job{op: o, keys: keys, arg: arg, part: &part{GroupMessage: m, receipts: receipts}}
 	if len(keys) == 0 {
 		return j, nil
 	}

@@ -105,6 +105,19 @@ func (s *slot) sweepGroups(t task.Tasks, items []replica.Item) error {
 	return awaitErr(t, func(done func(error)) { l.call(s.n, j, done) })
 }
 
+// finishCommitted finishes the groups whose commit entries this node has. The sweep takes care of those that fail.
+func (l *Log) finishCommitted(t task.Tasks) {
+	_ = l.slot(slotlog.SequencerSlot).pages(t, replica.CommitSpace, func(items []replica.Item) error {
+		for i := range items {
+			g, isCommit := items[i].Commit()
+			if isCommit && !l.sequencer.hasFinished(g) && l.finishAgain(t, g) {
+				l.sequencer.noteFinished(g)
+			}
+		}
+		return nil
+	})
+}
+
 // finishAgain finishes a group whose commit entry this node has, and reports whether the entry can go. The sequencer must
 // confirm the entry, because this node's copy may be one that was never committed.
 func (l *Log) finishAgain(t task.Tasks, g slotlog.Group) bool {

@@ -80,19 +80,25 @@ type Job struct {
 	Separate bool
 	// AnySlots says that the transaction may have keys in several slots.
 	AnySlots bool
+	// Recoverable says that another leader would run the command in the log, too, and that its step there is Receipted. Its
+	// result can then be found if the answer is lost: see recover.go.
+	Recoverable bool
+	// Receipt is the result of Batch.Receipt.
+	Receipt int
 
 	// The results.
 	Here   bool // the transaction has run on this node, and has its results
 	Wrote  bool // it has changed something, or may have if it ran elsewhere
 	Copies int  // other nodes that are known to have the write
 
-	op     op
-	keys   []engine.Key   // of other ops than opCommand
-	arg    uint64         // their argument
-	number uint64         // their result
-	values []record.Value // the result of opLook
-	after  func()         // is called after each run of the transaction; may be nil
-	part   *part          // nil unless the op is one of a group
+	op       op
+	keys     []engine.Key   // of other ops than opCommand
+	arg      uint64         // their argument
+	number   uint64         // their result
+	values   []record.Value // the result of opLook
+	after    func()         // is called after each run of the transaction; may be nil
+	part     *part          // nil unless the op is one of a group
+	question *question      // nil unless the op is opReceipts
 
 	s       *slot
 	next    *Job // in its queue
@@ -117,20 +123,22 @@ type Job struct {
 type op uint8
 
 const (
-	opCommand op = iota
-	opSync       // move the plain records of the keys to the log; arg is the version of a value that they replace
-	opLook       // read the keys
-	opDelete     // delete the keys; the result is their number
-	opExpire     // remove the keys that have expired
-	opRemove     // remove other entries that are due; the result is 1 if there were any
-	opCatchUp    // bring the followers up to date; the result is their number. See afterElection and forSender
-	opOutcome    // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
-	opLock       // lock the slot for a group, and fetch entries: see hold.go
-	opFetch      // fetch further entries
-	opPrepare    // check the lock, and store the changes in the body as the intent
-	opFinish     // end the hold of a group; arg is the slotlog.Verdict
-	opCommit     // store the slotlog.Commit in the body
-	opVerdict    // the result is the slotlog.Verdict on a group
+	opCommand  op = iota
+	opSync        // move the plain records of the keys to the log; arg is the version of a value that they replace
+	opLook        // read the keys
+	opDelete      // delete the keys; the result is their number
+	opExpire      // remove the keys that have expired
+	opRemove      // remove other entries that are due; the result is 1 if there were any
+	opCatchUp     // bring the followers up to date; the result is their number. See afterElection and forSender
+	opOutcome     // arg is a term; the result is 1 more than the number of its last write, or 0 if that is unknown
+	opLock        // lock the slot for a group, and fetch entries: see hold.go
+	opFetch       // fetch further entries
+	opPrepare     // check the lock, and store the changes in the body as the intent
+	opFinish      // end the hold of a group; arg is the slotlog.Verdict
+	opCommit      // store the slotlog.Commit in the body
+	opVerdict     // the result is the slotlog.Verdict on a group
+	opReceipts    // find the receipts of a batch: see question
+	opNoPlain     // the result is 1 if a quorum has no plain records of the keys
 	ops
 	opWait = ops // wait until a write is committed. Only the leader's own tasks use it
 )

@@ -223,6 +223,11 @@ func (j *Job) ran(pos engine.Position, err error) {
 		l.publish(nil, &j.journal)
 		j.end(nil)
 		return
+	case !j.journal.Wrote && j.publishes():
+		j.journal = l.journal(anySize)
+		j.journal.Undoable = s.undoable
+		s.l.logged.Touch(s.n, &j.journal, j.ran)
+		return
 	case j.journal.Tidies():
 		j.journal.Tidy(func() { l.publish(j, &j.journal) })
 		return
@@ -237,7 +242,9 @@ func (j *Job) ran(pos engine.Position, err error) {
 // publish sends the write of a journal to the followers, or only asks them to confirm the term if there is none. j waits
 // for the quorum, unless it is nil. publish releases the slot.
 func (l *leadership) publish(j *Job, journal *replica.Journal) {
+	var receipts []byte
 	if j != nil && j.Batch != nil {
+		receipts = j.receipts(journal)
 		l.noteEarly(j, journal)
 	}
 	s, log, unhurried := l.s, l.s.l, j != nil && j.decided()
@@ -252,6 +259,11 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 	if journal.Wrote {
 		r.Kind, r.Version, r.Body = slotlog.Append, journal.Version, journal.Changes
 		s.state.Version = r.Version
+		r.Receipts = receipts
+		if l.window.undone == r.Version.N && log.advanced.Load() { // their receipts do not count any more
+			r.Receipts = slotlog.AppendRestart(nil, r.Version)
+		}
+		s.keepReceipts(&r)
 		if len(s.recent) > 0 {
 			r.Level = l.storedByAll(r.Version.N)
 		}
@@ -334,6 +346,8 @@ func (l *leadership) wait(j *Job, r *slotlog.Request) {
 		if known {
 			j.number = n + 1
 		}
+	case opReceipts:
+		l.answer(j)
 	case opWait:
 		l.claims = l.seq
 		for i := range l.followers {

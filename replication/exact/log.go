@@ -52,7 +52,7 @@ type Options struct {
 	// owners count.
 	Read func(t task.Tasks, keys []engine.Key, strict bool) ([]record.Versioned, error)
 	// Serve starts a command that another node has sent. It may keep the words, but not their list. Its job must get the
-	// batch. done copies the command's result. It takes the position that must be durable before, and the error with
+	// batch, and the result of Batch.Receipt. done copies the command's result. It takes the position that must be durable before, and the error with
 	// which Start has ended it, if that is ErrElsewhere.
 	Serve func(b *Batch, words [][]byte, done func(result [][]byte, pos engine.Position, err error))
 	// Changed is called with the keys that a group has changed in a slot which this node leads. It must not wait.
@@ -92,6 +92,10 @@ type Faults struct {
 	TrustTentative bool // a leader takes the tentative writes of earlier ones as they are
 	NoSecondLook   bool // a deposed leader takes its tentative writes as confirmed if they are in the log
 
+	NoFence     bool // a leader runs a batch in any term
+	NoNewTerm   bool // it answers a question about a batch that could still run
+	AnyReceipts bool // it takes its receipts as complete
+
 	Group GroupFault
 
 	SmallParts bool // no fault: each entry of a copy is sent by itself, so that small slots are copied in pieces
@@ -117,6 +121,7 @@ type View struct {
 type Log struct {
 	o      Options
 	logged *replica.Logged
+	name   uint64 // random: see senderName
 
 	view    atomic.Pointer[View]
 	epoch   atomic.Uint64 // grows with each view, and whenever a member stops answering
@@ -141,6 +146,7 @@ type Log struct {
 	copying       atomic.Int32 // tasks that bring followers up to date
 	surveys       atomic.Int32 // tasks that answer surveys
 	kept          atomic.Int64 // bytes of recent writes
+	receiptBytes  atomic.Int64 // of large receipts
 	listed        atomic.Int32 // number of states at the last survey
 	batchID       atomic.Uint64
 	overtakings   atomic.Uint64 // see noteOvertaken
@@ -195,7 +201,8 @@ func New(o Options) *Log {
 		l.o.Spans = func() bool { return false }
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	l.batchID.Store(o.Random() >> 8)
+	l.name = o.Random() >> 8
+	l.batchID.Store(l.name)
 	l.setLost(l.load() || o.Lost)
 	return l
 }
@@ -440,7 +447,7 @@ func (l *Log) watch() {
 		l.spanning.watch()
 	}
 	l.watched.Take(func(n uint16) {
-		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() || s.notices.Load() {
+		if s := l.slot(n); s.open.Load() > 0 || s.keeps.Load() || s.largeReceipts.Load() || s.notices.Load() {
 			s.watchNextTick()
 			s.watch()
 		}

@@ -38,7 +38,7 @@ type Event struct {
 var jobNames = [...]string{
 	opCommand: "command", opSync: "sync", opLook: "look", opDelete: "delete", opExpire: "expire", opRemove: "remove",
 	opCatchUp: "catch-up", opOutcome: "outcome", opLock: "lock", opFetch: "fetch", opPrepare: "prepare", opFinish: "finish",
-	opCommit: "commit", opVerdict: "verdict", opWait: "wait",
+	opCommit: "commit", opVerdict: "verdict", opReceipts: "receipts", opNoPlain: "no plain records", opWait: "wait",
 }
 
 // report tells a simulation of a job's stage. The caller must not hold mu.

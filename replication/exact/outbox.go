@@ -19,7 +19,7 @@ const (
 	kindSurvey // see survey.go
 
 	version = 4
-	// versionAdvanced is that of requests that may have new formats, and of surveys: see advance.go. Answers never have it.
+	// versionAdvanced is that of requests that may have new formats, of batches with a fence, and of surveys: see advance.go. Answers never have it.
 	versionAdvanced = 5
 )
 
@@ -52,7 +52,7 @@ func (l *Log) Handle(from ring.ID, message []byte, answer func([]byte, error)) {
 		l.follow(&r, message[1] == version || l.takesAdvanced(from), answer)
 	case kindRun:
 		r = slotlog.NewReader(bytes.Clone(message[2:])) // the jobs may outlive the first answer
-		l.serve(from, &r, answer)
+		l.serve(from, &r, message[1] == versionAdvanced, answer)
 	case kindAwait:
 		l.serveAwait(from, &r, answer)
 	case kindSurvey:

@@ -148,6 +148,10 @@ func (s *slot) runGroups(t task.Tasks, jobs []*Job) {
 			endAll(jobs, err)
 			break
 		}
+		jobs = l.admitted(jobs, term)
+		if len(jobs) == 0 {
+			break
+		}
 		g := l.newGroup(t, term, jobs)
 		if g.run() {
 			g.finish()
@@ -156,6 +160,24 @@ func (s *slot) runGroups(t task.Tasks, jobs []*Job) {
 		jobs = g.abort()
 	}
 	s.releaseSpanning()
+}
+
+// admitted returns the jobs that may run in a term of the sequencer, and refuses the others.
+func (l *Log) admitted(jobs []*Job, term slotlog.Term) []*Job {
+	s := l.slot(slotlog.SequencerSlot)
+	s.mu.Lock()
+	at := s.state.Version
+	s.mu.Unlock()
+	if at.Term != term { // it has ended, so the group will fail
+		at = slotlog.Version{Term: term}
+	}
+	return slices.DeleteFunc(jobs, func(j *Job) bool {
+		refused := j.Batch != nil && !j.Batch.admits(at, &l.o.Faults)
+		if refused {
+			j.end(ErrElsewhere)
+		}
+		return refused
+	})
 }
 
 func endAll(jobs []*Job, err error) {

@@ -27,6 +27,15 @@ type Batch struct {
 	pos     []engine.Position
 	left    atomic.Int32
 
+	// A batch with a fence may only run in one term: see recover.go.
+	fenced   bool
+	fence    slotlog.Term
+	sender   uint64
+	starting int             // see Receipt; only serve uses it
+	at       slotlog.Version // of the log, when a job was about to run
+	receipts []byte          // for the next write; only a job that has acquired the slot uses them
+	room     [128]byte       // memory for them
+
 	// Only a job that has acquired the slot uses these three: see noteEarly.
 	earlyResults int // jobs
 	term         slotlog.Term
@@ -95,11 +104,15 @@ func (m *sentJobs) release() {
 }
 
 // serve starts the jobs of a message of kindRun.
-func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error)) {
+func (l *Log) serve(from ring.ID, r *slotlog.Reader, fenced bool, answer func([]byte, error)) {
 	b := &Batch{From: from, l: l, id: batchID{from, r.Number()}, answer: answer, since: l.ticks.Load()}
 	b.inOrder = l.On()
 	slot := uint16(r.Below(spanningSlot + 1))
 	b.Sequenced = slot == spanningSlot
+	if fenced {
+		b.fenced, b.sender, b.fence = true, r.Fixed(), slotlog.Term(r.Number())
+		b.refused.Store(b.sender == 0 || !l.takesAdvanced(from))
+	}
 	m := spareJobs.Get().(*sentJobs)
 	defer m.release()
 	jobs := m.read(r)
@@ -114,7 +127,7 @@ func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error))
 	l.mu.Unlock()
 	for i, x := range jobs {
 		switch {
-		case l.closed() || l.now() == 0: // the time is not known yet
+		case l.closed() || l.now() == 0 || b.Refused(): // at 0 the time is not known yet
 			b.ended(i, result{}, ErrElsewhere)
 		case l.Excludes(from):
 			b.ended(i, result{}, errOlder)
@@ -128,6 +141,12 @@ func (l *Log) serve(from ring.ID, r *slotlog.Reader, answer func([]byte, error))
 // start starts the i-th job.
 func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 	if o == opCommand {
+		if b.fenced {
+			b.starting = 0
+			if arg == withReceipt {
+				b.starting = i + 1
+			}
+		}
 		b.l.o.Serve(b, words, func(words [][]byte, pos engine.Position, err error) {
 			b.pos[i] = pos
 			b.ended(i, result{words: words}, err)
@@ -138,9 +157,17 @@ func (b *Batch) start(i int, slot uint16, o op, arg uint64, words [][]byte) {
 		b.startPart(i, slot, o, arg, words)
 		return
 	}
+	if o == opReceipts {
+		b.startQuestion(i, slot, arg, words)
+		return
+	}
 	keys, ok := keysOf(slot, words)
 	if !ok || b.Sequenced || (len(keys) == 0) != (o == opCatchUp || o == opOutcome) {
 		b.ended(i, result{}, slotlog.ErrFormat)
+		return
+	}
+	if o == opNoPlain {
+		b.startNoPlain(i, keys)
 		return
 	}
 	j := b.l.newJob(o, keys, arg, func(j *Job, err error) {
@@ -188,7 +215,7 @@ func (b *Batch) jobDone() {
 		return
 	}
 	b.l.commit(slices.Max(append(b.pos, 0)), func(err error) {
-		size := 2 + len(ring.ID{})
+		size := 2 + len(ring.ID{}) + 2*binary.MaxVarintLen64
 		for _, r := range b.results {
 			size += len(r)
 		}
@@ -198,6 +225,7 @@ func (b *Batch) jobDone() {
 		} else {
 			out = append(out, 0)
 		}
+		out = b.appendVersion(out)
 		for i, r := range b.results {
 			if err != nil && b.pos[i] != 0 {
 				r = result{code: failed, words: [][]byte{[]byte(ErrInDoubt.Text)}}.encode()
@@ -208,6 +236,14 @@ func (b *Batch) jobDone() {
 		b.out = out
 		b.sendPiece()
 	})
+}
+
+// appendVersion appends the part of the outcome that only a batch with a fence has.
+func (b *Batch) appendVersion(out []byte) []byte {
+	if !b.fenced {
+		return out
+	}
+	return b.at.Append(out)
 }
 
 // sendPiece answers the call that waits, if there is one. The caller must hold Log.mu, which sendPiece releases.

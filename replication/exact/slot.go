@@ -2,6 +2,7 @@ package exact
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,7 +20,8 @@ type slot struct {
 	open  atomic.Int32 // jobs
 	keeps atomic.Bool  // it has recent writes
 
-	notices atomic.Bool // its leader may have notices to remove
+	notices       atomic.Bool // its leader may have notices to remove
+	largeReceipts atomic.Bool // it has some that dropReceipts would drop
 
 	likely atomic.Pointer[leadership] // lead, for Prefetch
 
@@ -37,6 +39,11 @@ type slot struct {
 	backout backout
 	recent  []chunk
 	writing writing
+
+	receipts    slotlog.Receipts
+	heard       slotlog.Version // the last version of a leader that this node has learned
+	fence       slotlog.Version // of the forwarded jobs, if they have one; it does not change while they are away
+	wrongFences uint8           // batches in a row that were refused for their fences
 
 	driving   bool     // a goroutine is in drive
 	acquired  bool     // a job, request or task may change the entries
@@ -312,7 +319,7 @@ func (s *slot) runHere(v *View, q *queue) action {
 	if j.op == opCatchUp && j.arg == afterElection {
 		j.arg, s.needsAll = 0, true
 	}
-	if l == nil || l.term.Decision() != v.Decision || s.needsAll {
+	if l == nil || l.term.Decision() != v.Decision || s.needsAll || j.endsTerm(l.term) {
 		if l != nil && l.pending.head != nil {
 			return nil
 		}
@@ -323,6 +330,8 @@ func (s *slot) runHere(v *View, q *queue) action {
 		return actionFunc(func() { s.l.inline(func(t task.Tasks) { s.prepared(s.elect(t, v)) }) })
 	}
 	switch {
+	case j.Batch != nil && !j.Batch.admits(s.state.Version, &s.l.o.Faults):
+		return ending(q.take(func(x *Job) bool { return x.Batch == j.Batch }), ErrElsewhere)
 	case !l.reaches():
 		return ending(q.take(anyJob), ErrNoMajority)
 	case !l.streams():
@@ -408,6 +417,7 @@ func (s *slot) watch() {
 	var then, ask action
 	s.mu.Lock()
 	s.forget(now)
+	s.dropReceipts(now - recentTicks)
 	if s.acquired || s.forwarding && s.failures == 0 || s.lead != nil && s.lead.hold.vouched(now) {
 		for _, q := range []queue{s.own, s.sent, s.urgent} {
 			for j := q.head; j != nil; j = j.next {
@@ -448,5 +458,7 @@ func (s *slot) restart(state slotlog.State) {
 	s.copy = 0
 	s.via, s.behind = ring.ID{}, false
 	s.forget(-1)
+	s.dropReceipts(math.MaxInt64)
+	s.receipts, s.heard = slotlog.Receipts{}, slotlog.Version{}
 	s.discardLater()
 }

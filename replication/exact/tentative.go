@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/rldb/rldb/engine"
-	"github.com/rldb/rldb/record"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/replication/slotlog"
 	"github.com/rldb/rldb/replication/task"
@@ -287,13 +286,8 @@ func (s *slot) counted(t task.Tasks, w *window, inLog uint64) (sure, end uint64)
 		keys = append(keys, some...)
 	}
 	// A quorum says now that these keys are logged. If it has no plain records, no plain write has succeeded before.
-	for some := range slices.Chunk(keys, moveKeys) {
-		found, err := s.l.o.Read(t, some, true)
-		if err != nil || slices.ContainsFunc(found, func(r record.Versioned) bool { return !r.IsZero() }) {
-			return sure, inLog
-		}
-	}
-	if s.l.now()-w.writes[0].at > s.l.o.ClaimLife.Milliseconds()/2 { // they may have been reaped
+	none, _ := s.l.hasNoPlain(t, keys)
+	if !none || s.l.mayBeReaped(w.writes[0].at) {
 		return sure, inLog
 	}
 	return inLog, inLog

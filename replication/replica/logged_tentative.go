@@ -154,6 +154,12 @@ func (l *Logged) Confirm(slot uint16, writes []uint64, j *Journal, done func(eng
 	}, done)
 }
 
+// Touch runs a write that changes only the version of a slot.
+func (l *Logged) Touch(slot uint16, j *Journal, done func(engine.Position, error)) {
+	j.touches = true
+	l.Confirm(slot, []uint64{j.Version.N}, j, done) // this write has no notice
+}
+
 // Reclaim runs the write that replaces the notice of an earlier leader's write by moving claims. So its keys are moved to
 // the log before their next use, and a plain value takes the place of a tentative one.
 func (l *Logged) Reclaim(slot uint16, write uint64, j *Journal, done func(engine.Position, error)) {

@@ -37,6 +37,7 @@ type Journal struct {
 	blind   bool            // the step needs no values
 	settles []slotlog.Claim // of the keys, if the transaction settles claims
 	rests   []rest
+	touches bool // it is a write even if it changes no entry
 }
 
 // Binding is what Bind changes in a transaction.
@@ -331,7 +332,7 @@ func (j *Journal) record(e *engine.Txn) bool {
 			return false
 		}
 	}
-	if !some {
+	if !some && !j.touches {
 		return true
 	}
 	if j.l.KeepsStates() && !also(e, versionKey(e.Keys[0].Slot), pair(uint64(j.Version.Term), j.Version.N)) {

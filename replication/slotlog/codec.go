@@ -161,7 +161,7 @@ func (h History) Append(b []byte) []byte {
 func DecodeHistory(b []byte) (h History, err error) {
 	r := NewReader(b)
 	for r.More() {
-		h = append(h, r.version())
+		h = append(h, r.Version())
 	}
 	return h, r.End()
 }
@@ -170,4 +170,8 @@ func appendVersion(b []byte, v Version) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(v.Term)), v.N)
 }
 
-func (r *Reader) version() Version { return Version{Term(r.Number()), r.Number()} }
+// Append appends the encoding of v: its term and its number, as uvarints.
+func (v Version) Append(b []byte) []byte { return appendVersion(b, v) }
+
+// Version reads a version.
+func (r *Reader) Version() Version { return Version{Term(r.Number()), r.Number()} }

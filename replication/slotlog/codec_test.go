@@ -64,7 +64,10 @@ func TestMessages(t *testing.T) {
 		flag := func() bool { return rapid.Bool().Draw(t, "flag") }
 		version := func() Version { return Version{Term(number()), number()} }
 		body := rapid.SampledFrom([][]byte{{}, []byte("body")}).Draw(t, "body")
-		r := Request{Kind(number()), 7, Term(number()), flag(), number(), version(), version(), number(), 9, body}
+		r := Request{Kind(number()), 7, Term(number()), flag(), number(), version(), version(), number(), 9, body, nil}
+		if flag() {
+			r.Receipts = []byte("receipts")
+		}
 		if flag() {
 			r.Number, r.Before.Term, r.Version = 0, r.Term, Version{r.Term, r.Before.N + 1}
 		}

@@ -37,6 +37,7 @@ type Request struct {
 	Level           uint64     // all owners have the writes up to this number; may be too small
 	Time            record.HLC // of the leader's clock
 	Body            []byte     // changes, or the ranges to compare
+	Receipts        []byte     // see receipt.go; version 0.2.0 rejects them
 }
 
 // follows reports whether the request is the next write of its term, as most are.
@@ -45,34 +46,43 @@ func (r *Request) follows() bool {
 }
 
 // Append appends the encoding of r: its fields in their order. Time has 8 bytes, and other numbers are uvarints. A second
-// flag beside Whole says that it is the next write of its term. Then Before.N stands for the number and both versions.
+// flag beside Whole says that it is the next write of its term. Then Before.N stands for the number and both versions. A
+// third flag says that there are receipts.
 func (r *Request) Append(b []byte) []byte {
 	b = binary.AppendUvarint(append(b, byte(r.Kind)), uint64(r.Slot))
 	follows := r.follows()
-	b = appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole, follows)
+	b = appendFlags(binary.AppendUvarint(b, uint64(r.Term)), r.Whole, follows, len(r.Receipts) > 0)
 	if follows {
 		b = binary.AppendUvarint(b, r.Before.N)
 	} else {
 		b = appendVersion(appendVersion(binary.AppendUvarint(b, r.Number), r.Before), r.Version)
 	}
-	return AppendBytes(binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, r.Level), uint64(r.Time)), r.Body)
+	b = AppendBytes(binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, r.Level), uint64(r.Time)), r.Body)
+	if len(r.Receipts) > 0 {
+		b = AppendBytes(b, r.Receipts)
+	}
+	return b
 }
 
 // MaxSize returns a bound for the length of the encoding of r.
-func (r *Request) MaxSize() int { return 11*binary.MaxVarintLen64 + len(r.Body) }
+func (r *Request) MaxSize() int { return 12*binary.MaxVarintLen64 + len(r.Body) + len(r.Receipts) }
 
 // Request reads a request.
 func (r *Reader) Request(to *Request) {
 	to.Kind, to.Slot, to.Term = Kind(r.Below(int(kinds))), uint16(r.Below(ring.Slots)), Term(r.Number())
-	var follows bool
-	r.flags(&to.Whole, &follows)
+	var follows, receipts bool
+	r.flags(&to.Whole, &follows, &receipts)
 	if follows {
 		n := r.Number()
 		to.Number, to.Before, to.Version = 0, Version{to.Term, n}, Version{to.Term, n + 1}
 	} else {
-		to.Number, to.Before, to.Version = r.Number(), r.version(), r.version()
+		to.Number, to.Before, to.Version = r.Number(), r.Version(), r.Version()
 	}
 	to.Level, to.Time, to.Body = r.Number(), record.HLC(r.Fixed()), r.Bytes()
+	to.Receipts = nil
+	if receipts {
+		to.Receipts = r.Bytes()
+	}
 }
 
 // Answer is the answer to a Request.
@@ -132,7 +142,7 @@ func (s *State) Append(b []byte) []byte {
 
 // State reads a state.
 func (r *Reader) State() (s State) {
-	s.Version, s.Promised = r.version(), Term(r.Number())
+	s.Version, s.Promised = r.Version(), Term(r.Number())
 	r.flags(&s.Incomplete, &s.Lost)
 	return s
 }
