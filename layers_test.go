@@ -63,7 +63,7 @@ var layers = map[string]struct{ may, why string }{
 	"replication/replica": {"clock collection engine eviction prefetch record replication/slotlog ring",
 		"a replica must not know quorums or commands"},
 	"replication/holdings": {"replication/slotlog ring", "the choice of sources is pure"},
-	"replication/slotlog":  {"engine/delta record ring", "the rules of the log are pure"},
+	"replication/slotlog":  {"engine/delta prefetch record ring", "the rules of the log are pure"},
 	"replication/exact": {"engine prefetch record replication/replica replication/slotlog replication/task ring",
 		"the logs must not know sockets, plain quorums or commands"},
 	"replication/peer": {"clock", "peers carry bytes and must not know what they mean"},

@@ -205,6 +205,9 @@ func (x *item) begin() {
 // The caller must have acquired the slot, and hold mu, which judge releases.
 func (x *item) judge() (stores bool) {
 	s, r, l := x.s, &x.request, x.s.l
+	if len(r.Receipts) > 0 {
+		s.receipts.Prefetch()
+	}
 	from := s.stateNow()
 	if l.o.Faults.NoPromise && r.Kind != slotlog.Promise {
 		from.Promised = min(from.Promised, r.Term)

@@ -3,6 +3,7 @@ package exact
 import (
 	"errors"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/rldb/rldb/engine"
@@ -302,7 +303,7 @@ func (l *leadership) publish(j *Job, journal *replica.Journal) {
 		}
 	}
 	if b := s.buffer; b != nil && cap(changes) <= parcelBytes {
-		*b = changes
+		*b = slices.Grow(changes, min(2*len(receipts), parcelBytes)) // see Job.receipts
 		changeBuffers.Put(b)
 	}
 	s.buffer = nil

@@ -86,17 +86,15 @@ func (j *Job) receipts(journal *replica.Journal) []byte {
 	if j.Receipt == 0 {
 		return nil
 	}
-	b := j.Batch
-	if b.receipts == nil {
-		b.receipts = b.room[:0]
-	}
-	b.receipts = j.appendReceipt(b.receipts, journal.Undoable || journal.Notice != nil)
+	b, tentative := j.Batch, journal.Undoable || journal.Notice != nil
 	if !journal.Wrote {
+		b.receipts = j.appendReceipt(b.receipts, tentative)
 		return nil
 	}
-	all := b.name().AppendItem(b.receipts[len(b.receipts):], b.receipts)
-	b.receipts = b.receipts[:0]
-	return all
+	room := journal.Changes[len(journal.Changes):] // the rest of the job's buffer
+	all := j.appendReceipt(append(room, b.receipts...), tentative)
+	b.receipts = nil
+	return b.name().AppendItem(all[len(all):], all)
 }
 
 func (b *Batch) name() slotlog.BatchID { return slotlog.BatchID{Sender: b.sender, Number: b.id.number} }

@@ -34,7 +34,6 @@ type Batch struct {
 	starting int             // see Receipt; only serve uses it
 	at       slotlog.Version // of the log, when a job was about to run
 	receipts []byte          // for the next write; only a job that has acquired the slot uses them
-	room     [128]byte       // memory for them
 
 	// Only a job that has acquired the slot uses these three: see noteEarly.
 	earlyResults int // jobs

@@ -350,6 +350,9 @@ func (s *slot) runFirst(q *queue) action {
 		w.drain(q)
 		return nil
 	}
+	if q.head.Receipt != 0 {
+		s.receipts.Prefetch()
+	}
 	s.acquireForJob()
 	return (*jobStep)(q.pop())
 }

@@ -3,6 +3,8 @@ package slotlog
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/rldb/rldb/prefetch"
 )
 
 // A receipt has the result of a job that another node has sent, and travels to the followers with a write. So the sender
@@ -66,13 +68,24 @@ type Receipts struct {
 // kept is what Receipts has of a sender.
 type kept struct {
 	id       BatchID
-	last     Version // no later write has receipts of the sender
-	at       int64   // the time of that write
-	receipts []byte  // empty: they were dropped
+	last     Version  // no later write has receipts of the sender
+	at       int64    // the time of that write
+	receipts []byte   // empty: they were dropped
+	room     [64]byte // memory for few receipts
 }
 
 // Large returns the bytes that Drop can free.
 func (k *Receipts) Large() int { return k.large }
+
+// Prefetch announces a call of Add with receipts.
+func (k *Receipts) Prefetch() {
+	var lines [4]prefetch.Lines
+	n := min(len(k.senders), len(lines))
+	for i := range n {
+		lines[i] = prefetch.Of(&k.senders[i])
+	}
+	prefetch.ForWriting(lines[:n])
+}
 
 // Add takes the receipts of an accepted request of the kind Append or Finish. now is a time for Drop.
 func (k *Receipts) Add(r *Request, now int64) {
@@ -105,6 +118,9 @@ func (k *Receipts) add(id BatchID, receipts []byte, now int64) {
 	k.count(x, -1)
 	switch {
 	case id.Number > x.id.Number:
+		if cap(x.receipts) <= len(x.room) {
+			x.receipts = x.room[:0]
+		}
 		x.id, x.receipts = id, append(x.receipts[:0], receipts...)
 	case id.Number == x.id.Number && len(x.receipts) > 0:
 		x.receipts = append(x.receipts, receipts...)
