@@ -34,6 +34,8 @@ type Set struct {
 	members *tls.Config // for the peer port
 	dial    *tls.Config // for connections to other members
 	leaf    *x509.Certificate
+
+	expiries []Expiry
 }
 
 // reader reads a file, like os.ReadFile.
@@ -105,8 +107,9 @@ func (f Files) set(c *contents) (*Set, error) {
 	s := &Set{files: f, digest: c.digest(), leaf: server.Leaf}
 	s.clients = &tls.Config{Certificates: []tls.Certificate{*server}, MinVersion: tls.VersionTLS12}
 	s.dial = &tls.Config{Certificates: []tls.Certificate{*client}, MinVersion: tls.VersionTLS12}
+	var authorities []*x509.Certificate
 	if f.CA != "" {
-		authorities, err := c.ca.certificates()
+		authorities, err = c.ca.certificates()
 		if err != nil {
 			return nil, err
 		}
@@ -116,6 +119,7 @@ func (f Files) set(c *contents) (*Set, error) {
 		}
 		s.clients.ClientCAs, s.clients.ClientAuth, s.dial.RootCAs = pool, f.ClientAuth, pool
 	}
+	s.expiries = expiriesOf(server, client, authorities)
 	s.members = s.clients.Clone()
 	s.members.ClientAuth = tls.RequireAndVerifyClientCert
 	if !f.Members {

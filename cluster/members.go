@@ -29,6 +29,9 @@ func (n *Node) identity() peer.Identity {
 	return i
 }
 
+// securityChanges reports whether the node has settings that are meant only for a change of the secret or of TLS.
+func (n *Node) securityChanges() bool { return len(n.o.OtherSecrets) > 0 || n.o.AlsoPlain }
+
 // admit accepts members, and nodes that are about to join: these know the cluster's ID and secret.
 func (n *Node) admit(id peer.ID) error {
 	v := n.view.Load()

@@ -31,6 +31,9 @@ type Options struct {
 	Timeout      time.Duration // for calls to other members, and for their silence
 	Join         []string      // client addresses of members; empty: the node may form a cluster
 
+	OtherSecrets []string // accepted beside Secret, while it changes; "" stands for no secret
+	AlsoPlain    bool     // the peer port accepts plain TCP beside Entry.PeerTLS
+
 	Durable bool // the engine stores data in Dir
 	Synced  bool // each write is on disk before it is acknowledged
 
@@ -79,7 +82,7 @@ type Node struct {
 	questions   questions
 
 	view     atomic.Pointer[membership.View] // the newest one; nil until Start
-	short    atomic.Pointer[shortSlots]      // see ownShort
+	short    atomic.Pointer[shortSlots]      // see shortIn
 	adopted  atomic.Pointer[membership.View] // the one that commands use; nil until there is one
 	change   atomic.Pointer[ringChange]      // the current one; nil: there is none
 	standby  atomic.Pointer[standby]         // nil until the engine has been watched
@@ -166,10 +169,11 @@ func (n *Node) Start(e Entry) error {
 	n.server = peer.NewServer(peer.ServerOptions{
 		Now: now.Steady().Now, Tell: now.Tell, Self: n.identity, Admit: n.admit, Handler: n, TLS: e.PeerTLS, Host: e.Host,
 		Log: n.log, MaxFrame: frame, MaxRequests: waiting, MaxAnswers: waiting, Timeout: n.timeout.own,
+		OtherSecrets: n.o.OtherSecrets, AlsoPlain: n.o.AlsoPlain,
 	})
 	n.pool = peer.NewPool(peer.PoolOptions{
 		Now: now.Steady().Now, Heard: n.heardClock, Self: n.identity, Watcher: n, TLS: e.DialTLS, Host: e.Host,
-		Timeout: n.o.Timeout, MaxFrame: frame, MaxQueued: waiting,
+		Timeout: n.o.Timeout, MaxFrame: frame, MaxQueued: waiting, OtherSecrets: n.o.OtherSecrets,
 	})
 	n.transport.pool = n.pool
 	n.timeout.attach(n.pool)
@@ -180,7 +184,7 @@ func (n *Node) Start(e Entry) error {
 	err := system.OpenPort("gossip-port", e.GossipPort, n.log, func() (err error) {
 		members, err = membership.Open(membership.Options{
 			Dir: n.o.Dir, Name: n.o.Name, Secret: n.o.Secret, Quorum: n.o.Quorum, CallTimeout: n.o.Timeout,
-			LiveTimeout: n.timeout.own, Join: n.o.Join, Self: e.Self, MoreBinds: e.MoreHosts,
+			LiveTimeout: n.timeout.own, Join: n.o.Join, Self: e.Self, MoreBinds: e.MoreHosts, OtherSecrets: n.o.OtherSecrets,
 			GossipBind: net.JoinHostPort(e.GossipHost, strconv.Itoa(e.GossipPort)),
 			Call:       n.greet, CallsWithTLS: n.o.ClientTLS != nil,
 			Empty:   func() bool { return n.o.Store.Keys() == 0 },
@@ -195,6 +199,10 @@ func (n *Node) Start(e Entry) error {
 	}
 	n.members.Store(members)
 	n.log.Info("cluster ports", "peer", e.PeerPort, "gossip", members.GossipAddr())
+	if n.securityChanges() {
+		n.log.Warn("this node accepts members with another secret or without TLS; " +
+			"remove cluster-second-secret, cluster-secret-optional and tls-cluster-optional when the change is complete")
+	}
 	n.followReturns(members)
 	members.OnChange(n.changed)
 	n.every(progressEvery, func(now time.Time) {

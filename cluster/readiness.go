@@ -19,23 +19,23 @@ func (n *Node) notReady(s replication.Status) string {
 	if v == nil {
 		return "it is starting"
 	}
-	return whyNotReady(v, n.ownShort(v), s.Repair.CatchingUp, s.Repair.Reason)
+	return whyNotReady(v, n.shortIn(v).own, s.Repair.CatchingUp, s.Repair.Reason)
 }
 
-// shortSlots is the result of a view's OwnShort.
+// shortSlots has the results of a view's OwnShort and WithoutMajority.
 type shortSlots struct {
-	view  *membership.View
-	count int
+	view                 *membership.View
+	own, withoutMajority int
 }
 
-// ownShort returns v.OwnShort(). That walks all slots, so the result for the last view is kept.
-func (n *Node) ownShort(v *membership.View) int {
+// shortIn counts the slots with too few owners. That walks all slots, so the result for the last view is kept.
+func (n *Node) shortIn(v *membership.View) *shortSlots {
 	s := n.short.Load()
 	if s == nil || s.view != v {
-		s = &shortSlots{v, v.OwnShort()}
+		s = &shortSlots{v, v.OwnShort(), v.WithoutMajority()}
 		n.short.Store(s)
 	}
-	return s.count
+	return s
 }
 
 // whyNotReady judges a node by its view, by the number of its slots with too few owners, and by

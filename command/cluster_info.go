@@ -73,11 +73,12 @@ func (w *infoWriter) membership(t *Topology, f clusterCounts) {
 	w.Field("rldb_cluster_name", t.Name)
 	w.Field("rldb_cluster_id", t.Cluster)
 	w.Field("rldb_view_epoch", t.Epoch)
-	w.Field("rldb_members_alive", f.alive)
-	w.Field("rldb_members_suspect", f.suspect)
-	w.Field("rldb_members_down", f.down)
-	w.Field("rldb_members_joining", f.joining)
-	w.Field("rldb_members_draining", f.draining)
+	const help = "Members of the cluster by their health, as this node sees them."
+	w.Both("rldb_members_alive", f.alive, "rldb_members", help, "health", "alive")
+	w.Both("rldb_members_suspect", f.suspect, "rldb_members", help, "health", "suspect")
+	w.Both("rldb_members_down", f.down, "rldb_members", help, "health", "down")
+	w.Gauge("rldb_members_joining", f.joining, "Members that have no slots yet.")
+	w.Gauge("rldb_members_draining", f.draining, "Members that have handed their slots over.")
 	w.Field("rldb_my_slots", t.mine.Len())
 }
 

@@ -64,7 +64,7 @@ func tlsClashes(c *Config, add func(reason string, keys ...string)) {
 		add("a TLS port needs tls-cert and tls-key", "tls-port", "tls-cert", "tls-key")
 	}
 	// A user who sets a certificate expects encryption.
-	if c.TLSPort == 0 && !c.TLSCluster {
+	if c.TLSPort == 0 && !c.AcceptsPeerTLS() {
 		needs(add, "tls-port", given{"tls-cert", c.TLSCert != ""}, given{"tls-ca", c.TLSCA != ""},
 			given{"tls-client-cert", c.TLSClientCert != ""})
 	}
@@ -93,7 +93,8 @@ type namedPort struct {
 func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 	if !c.Cluster {
 		needs(add, "cluster-enabled", given{"join", len(c.Join) > 0}, given{"cluster-secret", c.ClusterSecret != ""},
-			given{"tls-cluster", c.TLSCluster})
+			given{"tls-cluster", c.TLSCluster}, given{"tls-cluster-optional", c.TLSClusterOptional},
+			given{"cluster-second-secret", c.ClusterSecondSecret != ""}, given{"cluster-secret-optional", c.ClusterSecretOptional})
 		return
 	}
 	if len(c.Bind) == 0 {
@@ -121,8 +122,13 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 	if c.Endpoint == "hostname" && c.Hostname == "" {
 		add("hostname needs cluster-announce-hostname", "cluster-preferred-endpoint-type", "cluster-announce-hostname")
 	}
-	if c.TLSCluster && (c.TLSCert == "" || c.TLSKey == "" || c.TLSCA == "") {
-		add("needs tls-cert, tls-key and tls-ca", "tls-cluster", "tls-cert", "tls-key", "tls-ca")
+	for _, k := range []given{{"tls-cluster", c.TLSCluster}, {"tls-cluster-optional", c.TLSClusterOptional}} {
+		if k.set && (c.TLSCert == "" || c.TLSKey == "" || c.TLSCA == "") {
+			add("needs tls-cert, tls-key and tls-ca", k.key, "tls-cert", "tls-key", "tls-ca")
+		}
+	}
+	if c.ClusterSecret == "" {
+		needs(add, "cluster-secret", given{"cluster-secret-optional", c.ClusterSecretOptional})
 	}
 }
 

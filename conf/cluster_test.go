@@ -62,6 +62,13 @@ func TestClusterClashes(t *testing.T) {
 		"--cluster --bind= --unixsocket /s":                           {"needs an address to listen on"},
 		"--cluster --tls-cluster":                                     {"needs tls-cert, tls-key and tls-ca"},
 		"--cluster --tls-cluster --tls-cert a --tls-key b --tls-ca c": nil,
+
+		"--cluster-second-secret x --tls-cluster-optional":                     {"cluster-second-secret: ", "tls-cluster-optional: "},
+		"--cluster --cluster-second-secret x":                                  nil,
+		"--cluster --cluster-secret-optional":                                  {"has no effect without cluster-secret"},
+		"--cluster --cluster-secret-optional --cluster-secret x":               nil,
+		"--cluster --tls-cluster-optional":                                     {"needs tls-cert, tls-key and tls-ca"},
+		"--cluster --tls-cluster-optional --tls-cert a --tls-key b --tls-ca c": nil,
 	} {
 		_, err := Load(sources(args, ""))
 		if len(want) == 0 {

@@ -105,6 +105,10 @@ type Config struct {
 	ClusterNudge    bool          // tell clients with an old slot map to renew it
 	SlotsReplicas   bool          // CLUSTER SLOTS lists all owners
 
+	ClusterSecondSecret   Secret // also accepted from members; "" for none
+	ClusterSecretOptional bool   // members without a secret are accepted, too
+	TLSClusterOptional    bool   // the peer port accepts members with and without TLS
+
 	AdvertiseTLSPort int    // TLS port for clients; 0 for the one that is open
 	Hostname         string // for clients, beside the host of Advertise; "" for none
 	Endpoint         string // "ip" or "hostname": whether clients are sent to Advertise or to Hostname
@@ -267,4 +271,18 @@ func (c *Config) Level() (level slog.Level) {
 // Login returns what the node itself logs in with at the client port of a node. user is "" for the default user.
 func (c *Config) Login() (user, password string) {
 	return c.MasterUser, string(cmp.Or(c.MasterAuth, c.Requirepass))
+}
+
+// AcceptsPeerTLS reports whether members may call the peer port with TLS.
+func (c *Config) AcceptsPeerTLS() bool { return c.TLSCluster || c.TLSClusterOptional }
+
+// OtherSecrets returns the secrets that members may have beside ClusterSecret. "" stands for no secret.
+func (c *Config) OtherSecrets() (secrets []string) {
+	if c.ClusterSecondSecret != "" {
+		secrets = append(secrets, string(c.ClusterSecondSecret))
+	}
+	if c.ClusterSecretOptional {
+		secrets = append(secrets, "")
+	}
+	return secrets
 }

@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"crypto/hmac"
 	"errors"
 	"slices"
 	"time"
@@ -169,7 +168,7 @@ func (c *core) remind(now time.Time) {
 func (c *core) reminder() ask {
 	a := c.ask()
 	a.cluster = c.snap.cluster
-	a.proof = a.prove(c.o)
+	a.proof = a.prove(c.o.Name, c.o.Secret)
 	return a
 }
 
@@ -260,7 +259,7 @@ func (c *core) free(now time.Time) bool {
 // greet answers another node that greets this one.
 func (c *core) greet(now time.Time, a ask) greeting {
 	f := &c.forming
-	if proof := a.prove(c.o); hmac.Equal(a.proof[:], proof[:]) {
+	if c.o.accepts(a.proof, func(secret string) [32]byte { return a.prove(c.o.Name, secret) }) {
 		c.meet(a.cluster)
 		c.settle()
 	}

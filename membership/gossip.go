@@ -52,9 +52,8 @@ func (g *gossip) begin(self, cluster ring.ID) error {
 	config.Name = self.String() + "-" + hex.EncodeToString(nonce)
 	config.Transport = g.transport
 	config.Label = cluster.String() + "/" + g.node.o.Name
-	if secret := g.node.o.Secret; secret != "" {
-		key := sha256.Sum256([]byte("rldb gossip\x00" + secret))
-		config.SecretKey = key[:]
+	if err := encrypt(config, g.node.o.Secret, g.node.o.OtherSecrets); err != nil {
+		return err
 	}
 	t := g.node.o.timing
 	config.TCPTimeout = t.reconnectTimeout
@@ -75,6 +74,26 @@ func (g *gossip) begin(self, cluster ring.ID) error {
 	}
 	g.current.Store(s)
 	return nil
+}
+
+// encrypt makes memberlist send with the key of secret, and also accept the keys of others. The
+// secret "" stands for messages that are not encrypted.
+func encrypt(config *memberlist.Config, secret string, others []string) (err error) {
+	accepted := append([]string{secret}, others...)
+	var keys [][]byte
+	for _, s := range accepted {
+		if s != "" {
+			key := sha256.Sum256([]byte("rldb gossip\x00" + s))
+			keys = append(keys, key[:])
+		}
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	config.GossipVerifyOutgoing = secret != ""
+	config.GossipVerifyIncoming = !slices.Contains(accepted, "")
+	config.Keyring, err = memberlist.NewKeyring(keys[1:], keys[0])
+	return err
 }
 
 func (g *gossip) end() {

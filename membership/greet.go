@@ -58,24 +58,23 @@ func (g greeting) prove(secret string, a ask) [32]byte {
 	return [32]byte(mac.Sum(nil))
 }
 
-// prove returns what shows that the node which asks has this node's cluster name and secret.
-func (a ask) prove(o Options) [32]byte {
-	mac := hmac.New(sha256.New, []byte("rldb reminder\x00"+o.Secret))
+// prove returns what shows that the node which asks has this cluster name and secret.
+func (a ask) prove(name, secret string) [32]byte {
+	mac := hmac.New(sha256.New, []byte("rldb reminder\x00"+secret))
 	mac.Write(a.challenge[:])
 	mac.Write(a.cluster[:])
-	mac.Write([]byte(o.Name))
+	mac.Write([]byte(name))
 	return [32]byte(mac.Sum(nil))
 }
 
 // verify returns an error unless another node with this node's cluster name and secret has replied.
 func (g greeting) verify(o Options, a ask) error {
-	proof := g.prove(o.Secret, a)
 	switch {
 	case g.node == a.node:
 		return ErrItself
 	case g.name != o.Name:
 		return fmt.Errorf("%w: %q, not %q", ErrOtherName, g.name, o.Name)
-	case !hmac.Equal(g.proof[:], proof[:]):
+	case !o.accepts(g.proof, func(secret string) [32]byte { return g.prove(secret, a) }):
 		return ErrOtherSecret
 	}
 	return nil

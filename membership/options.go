@@ -2,10 +2,12 @@ package membership
 
 import (
 	"context"
+	"crypto/hmac"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/rldb/rldb/membership/wire"
@@ -17,6 +19,10 @@ type Options struct {
 	Dir    string // the data directory, which holds the member map; "" saves it nowhere
 	Name   string // name of the cluster; nodes with other names are rejected
 	Secret string // secret of the cluster, and the key of gossip; "" for none
+
+	// OtherSecrets are accepted from other nodes beside Secret, while the secret changes. "" stands
+	// for no secret. This node itself uses only Secret.
+	OtherSecrets []string
 
 	// A node joins only through a member with the same Quorum and CallTimeout.
 	Quorum
@@ -84,6 +90,15 @@ type Info struct {
 type Quorum struct {
 	N, R, W int
 	Sloppy  bool
+}
+
+// accepts reports whether got is the proof of a secret that this node accepts.
+func (o *Options) accepts(got [32]byte, prove func(secret string) [32]byte) bool {
+	proves := func(secret string) bool {
+		want := prove(secret)
+		return hmac.Equal(got[:], want[:])
+	}
+	return proves(o.Secret) || slices.ContainsFunc(o.OtherSecrets, proves)
 }
 
 // timeoutMilli returns the present CallTimeout in milliseconds.

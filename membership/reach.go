@@ -70,6 +70,38 @@ func (v *View) OwnShort() (n int) {
 	return n
 }
 
+// WithoutMajority returns the number of slots of which at most half of the owners are not down, in
+// either ring. A node that considers itself down reaches no majority.
+func (v *View) WithoutMajority() (n int) {
+	if v.Ring == nil {
+		return 0
+	}
+	if me, _ := v.Me(); me.Health == Down {
+		return ring.Slots
+	}
+	reaches := []reach{v.reach(v.Ring)}
+	if v.Second != nil {
+		reaches = append(reaches, v.reach(v.Second))
+	}
+	for slot := range uint16(ring.Slots) {
+		if slices.ContainsFunc(reaches, func(x reach) bool { return !x.majority(slot) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// majority reports whether more than half of a slot's owners are not down.
+func (x reach) majority(slot uint16) bool {
+	owners, up := x.ring.Owners(slot), 0
+	for _, i := range owners {
+		if x.read[i] {
+			up++
+		}
+	}
+	return 2*up > len(owners)
+}
+
 // reach is a ring, and which of its members can be read and written, by their index.
 type reach struct {
 	ring        *ring.Ring

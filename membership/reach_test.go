@@ -3,6 +3,8 @@ package membership
 import (
 	"slices"
 	"testing"
+
+	"github.com/rldb/rldb/ring"
 )
 
 // TestShort checks in which clusters slots have too few copies. Members are a, b, c, …; each slot has
@@ -53,6 +55,34 @@ func TestShort(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("%s: %s of the slots have too few copies, want %s", test.name, got, test.want)
+		}
+	}
+}
+
+// TestWithoutMajority compares the number of slots without a majority with a count of their owners that are down.
+func TestWithoutMajority(t *testing.T) {
+	for _, test := range []struct {
+		members, down string
+		some          bool
+	}{{"abc", "", false}, {"abc", "b", false}, {"abc", "bc", true}, {"ab", "b", true}, {"abcdef", "b", false}, {"abcdef", "bc", true}} {
+		v := compute(snapshot{self: id('a'), cluster: id(9), state: who(test.members)}, Quorum{3, 2, 2, true}, isolation{}, nil)
+		for i := range v.Members {
+			if slices.Contains([]byte(test.down), v.Members[i].ID[0]) {
+				v.Members[i].Health = Down
+			}
+		}
+		want := 0
+		for slot := range uint16(ring.Slots) {
+			if len(slices.DeleteFunc(v.Owners(slot, nil), func(i uint16) bool { return v.Members[i].Health == Down })) < 2 {
+				want++
+			}
+		}
+		if got := v.WithoutMajority(); got != want || (got > 0) != test.some {
+			t.Errorf("%q of %q are down: %d slots, want %d", test.down, test.members, got, want)
+		}
+		v.Members[v.Index(v.Self)].Health = Down
+		if got := v.WithoutMajority(); got != ring.Slots {
+			t.Errorf("a node that is cut off counts %d slots, want all", got)
 		}
 	}
 }

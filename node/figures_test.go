@@ -59,7 +59,8 @@ func TestMetricsOfANodeOfACluster(t *testing.T) {
 	defer n.Close()
 	w := httptest.NewRecorder()
 	metrics.Handler(n.commands.Metrics).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	for _, line := range []string{"rldb_hints 0", `rldb_quorum_failures_total{code="NOQUORUM"} 0`, "rldb_catching_up "} {
+	for _, line := range []string{"rldb_hints 0", `rldb_quorum_failures_total{code="NOQUORUM"} 0`, "rldb_catching_up ",
+		`rldb_members{health="down"} 0`, "rldb_security_changing 0"} {
 		if !strings.Contains(w.Body.String(), line) {
 			t.Errorf("/metrics lacks %s", line)
 		}

@@ -66,7 +66,7 @@ func (n *Node) listen(cfg *conf.Config) (err error) {
 // openCerts loads the node's certificates, if it has any. From then on changed files, and CONFIG
 // SET, replace them.
 func (n *Node) openCerts(cfg *conf.Config) (err error) {
-	if cfg.TLSPort == 0 && !cfg.TLSCluster {
+	if cfg.TLSPort == 0 && !cfg.AcceptsPeerTLS() {
 		return nil
 	}
 	n.certs, err = certs.Open(tlsFiles(cfg), n.log, nil)
@@ -137,7 +137,7 @@ func (n *Node) serveMetrics(cfg *conf.Config) error {
 		return err
 	}
 	n.metrics = &http.Server{
-		Handler:     n.withChecks(metrics.Handler(n.commands.Metrics)),
+		Handler:     n.withChecks(metrics.Handler(n.figures)),
 		ErrorLog:    slog.NewLogLogger(n.log.Handler(), slog.LevelWarn),
 		ReadTimeout: metricsTimeout, WriteTimeout: metricsTimeout,
 		// Server.Close does not wait for handlers, which use the other parts of the node.

@@ -174,8 +174,11 @@ func (n *Node) enter(cfg *conf.Config) (err error) {
 	}
 	e.Self = selfOf(cfg, port, n.tlsPort, e.PeerPort, e.GossipPort)
 	e.GossipHost, e.MoreHosts = gossipHosts(cfg.Bind)
+	if cfg.AcceptsPeerTLS() {
+		e.PeerTLS = n.certs.Members()
+	}
 	if cfg.TLSCluster {
-		e.PeerTLS, e.DialTLS = n.certs.Members(), n.certs.Dialing()
+		e.DialTLS = n.certs.Dialing()
 	}
 	e.Host = func(c net.Conn, g peer.Guest) peer.Carried {
 		if carried := n.front.Carry(c, g); carried != nil {

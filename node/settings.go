@@ -125,7 +125,7 @@ func (n *Node) commandOptions(c *conf.Config, eng engine.Engine) command.Options
 
 func (n *Node) clusterOptions(c *conf.Config, eng engine.Engine) cluster.Options {
 	o := cluster.Options{
-		Dir: c.Dir, Name: c.ClusterName, Secret: string(c.ClusterSecret),
+		Dir: c.Dir, Name: c.ClusterName, Secret: string(c.ClusterSecret), OtherSecrets: c.OtherSecrets(), AlsoPlain: c.TLSClusterOptional,
 		Quorum:  membership.Quorum{N: c.N, R: c.R, W: c.W, Sloppy: c.Sloppy},
 		Timeout: c.NodeTimeout, Join: c.Join, Durable: c.Durable(), Synced: c.Fsync == "always",
 		RepairRate: c.RepairRate, RebalanceRate: c.RebalanceRate, Quiet: c.TombstoneQuiet,
@@ -218,7 +218,7 @@ func tlsFiles(c *conf.Config) certs.Files {
 	case "optional":
 		f.ClientAuth = tls.VerifyClientCertIfGiven
 	}
-	if c.TLSCluster {
+	if c.AcceptsPeerTLS() {
 		f.Members, f.Host = true, memberHost(c)
 	}
 	return f

@@ -18,6 +18,8 @@ import (
 //
 // A hello has a fixed size, except for the cluster's name, and nothing from a stranger is stored. A proof covers both
 // nonces, so it cannot be used again, and the role, so it cannot be sent back to the side that made it.
+//
+// Each side proves its own secret. While the secret of a cluster changes, a side also accepts proofs of other secrets.
 const (
 	handshakeMagic   = "rldbPEER"
 	handshakeVersion = 3
@@ -114,8 +116,8 @@ func compare(self Identity, other hello) error {
 	return nil
 }
 
-// call is the caller's side of the handshake.
-func call(rw io.ReadWriter, self Identity, expects ID) error {
+// call is the caller's side of the handshake. The server may prove one of otherSecrets in place of self.Secret.
+func call(rw io.ReadWriter, self Identity, expects ID, otherSecrets ...string) error {
 	_, mine := newHello(self, expects)
 	if _, err := rw.Write(mine); err != nil {
 		return err
@@ -133,7 +135,7 @@ func call(rw io.ReadWriter, self Identity, expects ID) error {
 	if theirs.node != expects {
 		return ErrIdentity
 	}
-	if err := readProof(rw, proof(self.Secret, "server", mine, raw)); err != nil {
+	if err := readProof(rw, self.Secret, otherSecrets, "server", mine, raw); err != nil {
 		return err
 	}
 	if _, err := rw.Write(proof(self.Secret, "caller", mine, raw)); err != nil {
@@ -143,8 +145,8 @@ func call(rw io.ReadWriter, self Identity, expects ID) error {
 }
 
 // answer is the server's side of the handshake. It returns the caller. admit returns an error if a node that knows
-// the secret may not call.
-func answer(rw io.ReadWriter, self Identity, admit func(ID) error) (ID, error) {
+// the secret may not call. The caller may prove one of otherSecrets in place of self.Secret.
+func answer(rw io.ReadWriter, self Identity, admit func(ID) error, otherSecrets ...string) (ID, error) {
 	theirs, raw, err := readHello(rw)
 	if err == nil {
 		err = compare(self, theirs)
@@ -160,7 +162,7 @@ func answer(rw io.ReadWriter, self Identity, admit func(ID) error) (ID, error) {
 	if _, err := rw.Write(append(out, proof(self.Secret, "server", raw, mine)...)); err != nil {
 		return ID{}, err
 	}
-	if err := readProof(rw, proof(self.Secret, "caller", raw, mine)); err != nil {
+	if err := readProof(rw, self.Secret, otherSecrets, "caller", raw, mine); err != nil {
 		return ID{}, refuse(rw, err)
 	}
 	if err := admit(theirs.node); err != nil {
@@ -187,12 +189,14 @@ func readVerdict(r io.Reader) error {
 	return verdictOf(b[0])
 }
 
-func readProof(r io.Reader, want []byte) error {
+// readProof returns ErrSecret unless the other side proves secret, or one of others.
+func readProof(r io.Reader, secret string, others []string, role string, caller, server []byte) error {
 	var got [proofSize]byte
 	if _, err := io.ReadFull(r, got[:]); err != nil {
 		return err
 	}
-	if !hmac.Equal(got[:], want) {
+	proves := func(secret string) bool { return hmac.Equal(got[:], proof(secret, role, caller, server)) }
+	if !proves(secret) && !slices.ContainsFunc(others, proves) {
 		return ErrSecret
 	}
 	return nil

@@ -201,7 +201,7 @@ func (l *link) connect() (net.Conn, error) {
 	deadline, _ := ctx.Deadline()
 	c.SetDeadline(deadline)
 	stop := context.AfterFunc(ctx, func() { c.SetDeadline(time.Unix(1, 0)) })
-	err = call(c, l.o.Self(), l.id)
+	err = call(c, l.o.Self(), l.id, l.o.OtherSecrets...)
 	if !stop() && err == nil {
 		err = ErrTimeout
 	}

@@ -30,6 +30,8 @@ type PoolOptions struct {
 	TLS     *tls.Config // nil: plain TCP; if it has GetConfigForClient, that returns the one for each connection
 	Host    Host        // may be nil
 
+	OtherSecrets []string // what a peer may prove in place of this node's secret; "" stands for no secret
+
 	Timeout   time.Duration // of a call, a connection attempt, and of silence: 500 ms; see also Pool.Slowness
 	Beat      time.Duration // between pings: 150 ms, or a third of the timeout if that is less
 	MaxFrame  int           // bytes of a payload: 16 MiB

@@ -42,6 +42,9 @@ type ServerOptions struct {
 	Timeout func() time.Duration // returns the timeout that pongs tell: see Pool.ShortestTimeout; nil: they tell none
 	Log     *slog.Logger
 
+	OtherSecrets []string // what a caller may prove in place of this node's secret; "" stands for no secret
+	AlsoPlain    bool     // with TLS: callers may use plain TCP, too
+
 	Handshake   time.Duration // timeout of a handshake: 2 s
 	MaxGreeting int           // handshakes at the same time; further connections are closed: 256
 	MaxConns    int           // connections of peers: 1024
@@ -167,13 +170,9 @@ func (s *Server) serve(c net.Conn) {
 		delete(s.conns, c)
 		s.mu.Unlock()
 	}()
-	rw := c
-	if s.o.TLS != nil {
-		rw = tls.Server(c, s.o.TLS)
-	}
 	c.SetDeadline(time.Now().Add(s.o.Handshake))
 	self, base := s.o.Self(), s.o.Now() // the base must be from before the other side's
-	who, err := answer(rw, self, s.o.Admit)
+	rw, who, err := s.handshake(c, self)
 	c.SetDeadline(time.Time{})
 	var p *session
 	if err == nil {
