@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/internal/cli"
 )
 
 // names are the names that exist, by kind.
@@ -152,9 +153,10 @@ func (n *names) hasFile(name string) bool {
 	return slices.ContainsFunc(n.files, func(f string) bool { return f == name || strings.HasSuffix(f, "/"+name) })
 }
 
-// hasSetting reports whether a flag exists, of rldb or of redis-benchmark.
+// hasSetting reports whether a flag exists, of rldb, of a subcommand or of redis-benchmark.
 func (n *names) hasSetting(name string) bool {
-	return name == "threads" || regexp.MustCompile(`(?m)^  --(\S+ --)?`+name+`[ ,]`).MatchString(n.settings)
+	return name == "threads" || slices.Contains(cli.Flags(), name) ||
+		regexp.MustCompile(`(?m)^  --(\S+ --)?`+name+`[ ,]`).MatchString(n.settings)
 }
 
 // hasCode reports whether a name such as worker.Do or remote.Client.Write is declared, or is that of a file.

@@ -13,6 +13,7 @@ require (
 	github.com/tidwall/redcon v1.6.2
 	golang.org/x/net v0.59.0
 	golang.org/x/sys v0.49.0
+	golang.org/x/term v0.46.0
 	pgregory.net/rapid v1.3.0
 )
 

@@ -18,7 +18,7 @@ const module = "github.com/rldb/rldb"
 var layers = map[string]struct{ may, why string }{
 	"": {"internal/cli", "main only calls the command"},
 	"internal/cli": {`certs clock cluster command conf engine engine/bitcask engine/lsm internal/dump internal/probe
-		internal/version node rdb replication/replica system transfer`,
+		internal/progress internal/version node rdb replication/replica system transfer`,
 		"the command starts nodes through package node, and reads only the directories of stopped ones"},
 	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
 		internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
@@ -28,6 +28,9 @@ var layers = map[string]struct{ may, why string }{
 	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
 	"internal/probe":   {"", "it asks a node as a client does"},
 	"internal/version": {"", "the version comes from the build alone"},
+
+	"internal/progress": {"", "a bar does not depend on the work that it shows"},
+
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/holdings replication/peer replication/repair replication/replica replication/task ring system`,
 		"a node's part in its cluster must not know the configuration, certificates or clients' connections"},

@@ -5,17 +5,7 @@ import (
 	"strings"
 )
 
-const helpHead = `rldb, a key/value database that speaks the Redis protocol.
-
-Usage: rldb [--config FILE] [--KEY VALUE]...
-       rldb [redis-server] [FILE] [--KEY VALUE...]...
-       rldb check [--config FILE] [--dir DIR]   (verify the data of a stopped node)
-       rldb ping [HOST[:PORT]] [--config FILE]  (check whether a node answers)
-       rldb import SOURCE [--to URL]            (copy the keys of Redis)
-       rldb backup DIR [--from URL]             (save the keys of a running node)
-       rldb restore DIR [--to URL]              (load them again)
-
-Each key below is a flag (--maxclients 500 or --maxclients=500), an environment
+const helpHead = `Each key below is a flag (--maxclients 500 or --maxclients=500), an environment
 variable (RLDB_MAXCLIENTS=500), and a key of the JSON object in the config file
 ({"maxclients": 500}). Flags override the environment, which overrides the file.
 Write a value that begins with two dashes as --key=--value. CONFIG SET can change
@@ -29,7 +19,8 @@ without meaning here are listed in the log; those that rldb cannot honour are re
   -h, --help      print this
 `
 
-// Help returns the text of --help: all keys by section, with their defaults and allowed values.
+// Help returns the part of --help that describes the settings: all keys by section, with their defaults and
+// allowed values.
 func Help() string {
 	var b strings.Builder
 	b.WriteString(helpHead)

@@ -1,4 +1,4 @@
-// Package cli is the command rldb: it serves a node, or runs the subcommand check, ping, import, backup or restore.
+// Package cli is the command rldb: it serves a node, or runs one of the subcommands in table.go.
 //
 // It owns what belongs to the process: arguments, environment, signals, standard streams, the pidfile and the exit
 // status. It must not know how the parts of a node are connected, which is the job of package node.
@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/redis/go-redis/v9/logging"
 
@@ -31,15 +32,31 @@ func Run(args []string, stdout, stderr io.Writer) int {
 		Args: args, Environ: os.Environ(), ReadFile: os.ReadFile, Glob: filepath.Glob, Dir: dir,
 		Memory: func() int64 { return conf.MachineMemory(os.ReadFile) },
 	}
-	command := serve
-	if len(args) > 0 && args[0] == "check" {
-		command, src.Args = check, args[1:]
-	} else if len(args) > 0 && args[0] == "ping" {
-		command, src.Args = ping, args[1:]
-	} else if len(args) > 0 && movers[args[0]].run != nil {
-		command = move
+	c, rest := lookUp(args)
+	switch {
+	case c == nil || namesConfigFile(src):
+		return serve(src, stdout, stderr)
+	case len(rest) > 0 && isHelp(rest[0]):
+		fmt.Fprint(stdout, c.help)
+		return 0
 	}
-	return command(src, stdout, stderr)
+	src.Args = rest
+	return c.run(src, stdout, stderr)
+}
+
+// reserved are the words that have never named a config file as the first argument.
+var reserved = []string{"check", "ping", "import", "backup", "restore"}
+
+// namesConfigFile reports whether the first argument is a valid config file, although a subcommand has its name. Such
+// a command line started a node before that subcommand existed. An empty file does not count, because the shell
+// creates one for "rldb man > man".
+func namesConfigFile(src conf.Sources) bool {
+	info, err := os.Stat(filepath.Join(src.Dir, src.Args[0]))
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 || slices.Contains(reserved, src.Args[0]) {
+		return false
+	}
+	_, err = conf.Load(src)
+	return err == nil
 }
 
 // arguments returns the command line without the program's name. The name stays if it is redis-server,

@@ -20,7 +20,7 @@ const readyLine = "* Ready to accept connections tcp"
 
 // serve runs a node until a signal or SHUTDOWN ends it.
 func serve(src conf.Sources, stdout, stderr io.Writer) int {
-	cfg, code := load(src, conf.Help(), stdout, stderr)
+	cfg, code := load(src, mainHelp(), stdout, stderr)
 	if cfg == nil {
 		return code
 	}
