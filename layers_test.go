@@ -30,6 +30,7 @@ var layers = map[string]struct{ may, why string }{
 	"internal/version": {"", "the version comes from the build alone"},
 
 	"internal/progress": {"", "a bar does not depend on the work that it shows"},
+	"internal/overview": {"", "it asks the members as a client does"},
 
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/holdings replication/peer replication/repair replication/replica replication/task ring system`,
@@ -107,7 +108,7 @@ var layers = map[string]struct{ may, why string }{
 var only = map[string]string{
 	"github.com/tidwall/redcon": "resp",
 	// bench disturbs clusters, and how long users are without writes depends on the client.
-	"github.com/redis/go-redis/v9":     "node internal/cli cluster transfer integration bench",
+	"github.com/redis/go-redis/v9":     "node internal/cli internal/overview cluster transfer integration bench",
 	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",

@@ -187,6 +187,7 @@ func memberOf(m membership.Member) command.Member {
 	out := command.Member{
 		ID: m.ID.String(), Host: m.Host, Port: m.Port, TLSPort: m.TLSPort, Hostname: m.Hostname,
 		Reports: len(m.Reporters), Joining: m.Status == membership.Joining, Draining: m.Draining,
+		Leaving: m.Status == membership.Leaving || m.Forgotten, Zone: m.Zone,
 	}
 	switch m.Health {
 	case membership.Suspect:

@@ -55,6 +55,8 @@ func clusterViewRows() []row {
 		tells("links", 2, 0, inCluster(cmdClusterLinks), "7.0.0", "Lists the connections to other members.", ""),
 		tells("rebalance", 3, extension, inCluster(cmdClusterRebalance), "7.0.0",
 			"Shows the progress of a change of the ring.", "STATUS"),
+		tells("ring", 2, extension, inCluster(cmdClusterRing), "7.0.0",
+			"Shows the zone and the role of each member, and the owners of each range of slots.", ""),
 		tells("replicas", 3, admin, inCluster(cmdClusterReplicas), "5.0.0", noReplicas, "node-id"),
 		tells("slaves", 3, admin, inCluster(cmdClusterReplicas), "3.0.0", noReplicas, "node-id"),
 		tells("count-failure-reports", 3, admin, inCluster(cmdClusterReports), "3.0.0",

@@ -2,6 +2,7 @@ package command
 
 import (
 	"github.com/rldb/rldb/metrics"
+	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/ring"
 )
 
@@ -98,7 +99,24 @@ func (w *infoWriter) cluster() {
 	w.Metric("rldb_cluster_slots", help, f.fail, "state", "fail")
 	w.Field("rldb_cluster_known_nodes", f.known)
 	w.membership(w.view, f)
+	if !w.IsPage() {
+		w.Field("rldb_my_keys", w.primaryKeys())
+	}
 	w.copies()
+}
+
+// primaryKeys returns the number of keys, in all databases, of the slots whose primary this node is. Unlike the section
+// Keyspace, it means the same in every mode of forwarding, and asks no other member.
+func (w *infoWriter) primaryKeys() (n int64) {
+	for number := range uint8(replica.Databases) {
+		switch d := w.srv.heldAs(number); {
+		case replica.ByName(d):
+			n += w.srv.store.KeysIn(w.view.mine.In(d))
+		case w.view.advertised(replica.KeyIn(d, nil).Slot):
+			n += w.srv.store.KeysIn(replica.Database(d))
+		}
+	}
+	return n
 }
 
 // copies writes the quorums, and the fields about replication.

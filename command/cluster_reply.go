@@ -13,12 +13,13 @@ import (
 // view, protocol and kind of connection.
 
 // The indexes of the replies that a view caches: SLOTS and SHARDS in each protocol with and without
-// TLS, SLOTS also with and without co-owners, and NODES with and without TLS.
+// TLS, SLOTS also with and without co-owners, NODES with and without TLS, and RING in each protocol.
 const (
 	encodedSlots  = 0
 	encodedShards = 8
 	encodedNodes  = 12
-	encodings     = 14
+	encodedRing   = 14
+	encodings     = 16
 )
 
 // cached returns reply n. It creates the reply on the first call.

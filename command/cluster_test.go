@@ -169,7 +169,7 @@ func TestClusterInfo(t *testing.T) {
 	ones := strings.Repeat("1", 40)
 	n.play([]adminCase{verbatim("cluster info", figures("ok", 16384, 16384, 0, 0, 3, 3, 1, own("test", ones, 1, 3, 0, 0, 0, 0, 5461)))})
 	n.play([]adminCase{verbatim("info cluster", "# Cluster\r\ncluster_enabled:1\r\nrldb_cluster_state:ok\r\n"+
-		"rldb_cluster_slots_ok:16384\r\nrldb_cluster_known_nodes:3\r\n"+own("test", ones, 1, 3, 0, 0, 0, 0, 5461))})
+		"rldb_cluster_slots_ok:16384\r\nrldb_cluster_known_nodes:3\r\n"+own("test", ones, 1, 3, 0, 0, 0, 0, 5461)+"rldb_my_keys:0\r\n")})
 
 	n.srv.SetTopology(threeMembers(5, memberA, func(o *TopologyOptions) {
 		o.Members[1].Health, o.Members[0].Draining = Suspect, true

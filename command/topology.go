@@ -93,6 +93,8 @@ type Member struct {
 	Reports  int  // number of members that get no answer from it
 	Joining  bool // it has no slots yet
 	Draining bool // it will stop soon, so others advertise its slots
+	Leaving  bool // the other members take over its data, because it leaves or was forgotten
+	Zone     string
 }
 
 // TopologyOptions are the parameters of NewTopology.
