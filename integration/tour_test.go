@@ -6,12 +6,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// TestReadmeCluster follows docs/tour.md. Of the section "Three nodes" it starts the lines "$ ./rldb ...", each as in
-// a terminal of its own, and then runs the lines "$ redis-cli ...". Of "The parts" it runs the rows of the table: see
+// TestReadmeCluster follows docs/tour.md. Of the section "Three nodes" it starts the line "$ ./rldb ...", as in a
+// terminal of its own, and then runs the lines "$ redis-cli ...". Of "The parts" it runs the rows of the table: see
 // tour.runRow. Only the ports differ.
 func TestReadmeCluster(t *testing.T) {
 	skipIfRedis(t)
@@ -23,8 +24,6 @@ func TestReadmeCluster(t *testing.T) {
 		for line := range strings.Lines(block[2]) {
 			command, isCommand := strings.CutPrefix(line, "$ ")
 			switch {
-			case isCommand && strings.HasPrefix(command, "./rldb "):
-				c.start(strings.TrimSpace(command), fmt.Sprintf("400%d", len(c.nodes)+1))
 			case isCommand:
 				examples = append(examples, example{command: strings.TrimSpace(command)})
 			default:
@@ -32,17 +31,21 @@ func TestReadmeCluster(t *testing.T) {
 			}
 		}
 	}
-	if len(c.nodes) != 3 || len(examples) < 4 {
-		t.Fatalf("the section starts %d nodes and has %d commands, want 3 and at least 4", len(c.nodes), len(examples))
+	if len(examples) < 3 || examples[0].command != "./rldb cluster start" {
+		t.Fatalf("the section has the commands %q, want rldb cluster start and at least 2 more", examples)
 	}
-	for _, e := range examples {
-		// A node that has just joined gets its slots a moment later.
-		eventually(t, agreeTimeout, fmt.Sprintf("%q prints\n%s", e.command, e.output), func() error {
-			if out, err := c.run(e.command); err != nil || !e.matches(out) {
-				return fmt.Errorf("it prints\n%serror %w", out, err)
-			}
-			return nil
-		})
+	cluster := c.start(examples[0].command+" --port 4001", "4001")
+	waitReadyLine(t, cluster)
+	shape := func(text string) []string {
+		return strings.Fields(regexp.MustCompile(`\d{2,}`).ReplaceAllString(text, "N"))
+	}
+	if got := cluster.log.String(); !slices.Equal(shape(got), shape(examples[0].output)) {
+		t.Errorf("the command prints\n%swant\n%s", got, examples[0].output)
+	}
+	for _, e := range examples[1:] {
+		if out, err := c.run(e.command); err != nil || !e.matches(out) {
+			t.Errorf("%s prints\n%serror %v, want\n%s", e.command, out, err, e.output)
+		}
 	}
 	rows := 0
 	for line := range strings.Lines(sectionOf(t, string(page), "The parts")) {
@@ -67,33 +70,25 @@ func sectionOf(t *testing.T, page, heading string) string {
 	return section
 }
 
-// tour is what a reader of the page has started, in a directory with the sample configurations.
+// tour is what a reader of the page has started, in a directory of its own.
 type tour struct {
 	t       *testing.T
 	dir     string
 	path    string            // of a redis-cli that prints as in a terminal
 	ports   map[string]string // the real ports, by those of the page
 	replace *strings.Replacer // of the ports
-	nodes   []*process
 }
 
 func newTour(t *testing.T) *tour {
 	c := &tour{t: t, dir: t.TempDir(), path: t.TempDir(), ports: map[string]string{}}
 	var replace []string
-	for _, port := range []string{"4001", "4002", "4003", "4004", "5001", "5002", "5003"} {
-		c.ports[port] = fmt.Sprint(freePort(t))
+	ports := []string{"4001", "4002", "4003", "4004", "5001", "5002", "5003"}
+	first := freePortRange(t, len(ports))
+	for i, port := range ports {
+		c.ports[port] = fmt.Sprint(first + i)
 		replace = append(replace, port, c.ports[port])
 	}
 	c.replace = strings.NewReplacer(replace...)
-	must(t, os.MkdirAll(filepath.Join(c.dir, "conf"), 0o755))
-	samples, err := filepath.Glob("../conf/cluster_node_*.json")
-	must(t, err)
-	for _, sample := range samples {
-		text, err := os.ReadFile(sample)
-		must(t, err)
-		name := filepath.Join(c.dir, "conf", filepath.Base(sample))
-		must(t, os.WriteFile(name, []byte(c.replace.Replace(string(text))), 0o644))
-	}
 	script := fmt.Sprintf("#!/bin/sh\nexec %s --no-raw \"$@\"\n", findProgram(t, "redis-cli"))
 	must(t, os.WriteFile(filepath.Join(c.path, "redis-cli"), []byte(script), 0o755))
 	return c
@@ -108,18 +103,17 @@ func (c *tour) start(command, port string) *process {
 	if err := p.waitReady(); err != nil {
 		c.t.Fatalf("%s: %v\n%s", command, err, p.log)
 	}
-	c.nodes = append(c.nodes, p)
 	return p
 }
 
-// run lets bash run a command in the module's directory. PID stands for the third node's.
+// run lets bash run a command. PID stands for the third node's.
 func (c *tour) run(command string) (string, error) {
-	command = c.replace.Replace(command)
-	if len(c.nodes) >= 3 {
-		command = strings.ReplaceAll(command, "PID", fmt.Sprint(c.nodes[2].cmd.Process.Pid))
-	}
+	command = strings.ReplaceAll(c.replace.Replace(command), "PID", "$(cat data/cluster/node_3.pid)")
 	cmd := exec.Command("bash", "-c", command)
-	cmd.Dir, cmd.Env = "..", append(childEnv(), "PATH="+c.path+":"+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = c.dir, append(childEnv(), "PATH="+c.path+":"+os.Getenv("PATH"))
+	if strings.HasPrefix(command, "go ") {
+		cmd.Dir = ".."
+	}
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

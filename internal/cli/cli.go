@@ -35,7 +35,7 @@ func Run(args []string, stdout, stderr io.Writer) int {
 	c, rest := lookUp(args)
 	switch {
 	case c == nil || namesConfigFile(src):
-		return serve(src, stdout, stderr)
+		return serveOrSuggest(src, stdout, stderr)
 	case len(rest) > 0 && isHelp(rest[0]):
 		fmt.Fprint(stdout, c.help)
 		return 0

@@ -77,12 +77,35 @@ func cutCheck(args []string) (check *probe.Check, rest []string) {
 
 // pingNode checks that the node at an address answers; "" means the node of the configuration. check may be nil.
 func pingNode(cfg *conf.Config, at string, check *probe.Check) error {
-	host, port := "127.0.0.1", strconv.Itoa(max(cfg.Port, cfg.TLSPort))
+	command := "PING"
+	if check != nil {
+		command = "INFO cluster"
+	}
+	addr, reply, err := ask(cfg, at, command)
+	switch {
+	case err != nil:
+		return err
+	case check != nil && strings.HasPrefix(reply, "# Cluster"):
+		return check.FromInfo(reply)
+	case check != nil || reply != "+PONG":
+		return fmt.Errorf("%s answers %.80q", addr, reply)
+	}
+	return nil
+}
+
+// ownHost returns a host at which this machine reaches the node of a configuration.
+func ownHost(cfg *conf.Config) string {
+	if len(cfg.Bind) > 0 && cfg.Bind[0].Host != "" && !net.ParseIP(cfg.Bind[0].Host).IsUnspecified() {
+		return cfg.Bind[0].Host
+	}
+	return "127.0.0.1"
+}
+
+// ask sends a command to the node at an address; "" means the node of the configuration.
+func ask(cfg *conf.Config, at, command string) (addr, reply string, err error) {
+	host, port := ownHost(cfg), strconv.Itoa(max(cfg.Port, cfg.TLSPort))
 	if cfg.ServesPlain() {
 		port = strconv.Itoa(cfg.Port)
-	}
-	if len(cfg.Bind) > 0 && cfg.Bind[0].Host != "" && !net.ParseIP(cfg.Bind[0].Host).IsUnspecified() {
-		host = cfg.Bind[0].Host
 	}
 	if at != "" {
 		host = at
@@ -97,29 +120,17 @@ func pingNode(cfg *conf.Config, at string, check *probe.Check) error {
 		}
 		set, err := certs.Load(files, os.ReadFile)
 		if err != nil {
-			return err
+			return "", "", err
 		}
 		tc = set.Dial()
 		if at == "" || isLoopback(host) {
 			tc = set.DialSelf()
 		}
 	}
-	addr := net.JoinHostPort(host, port)
+	addr = net.JoinHostPort(host, port)
 	user, password := cfg.Login()
-	command := "PING"
-	if check != nil {
-		command = "INFO cluster"
-	}
-	reply, err := probe.Send("tcp", addr, user, password, tc, command)
-	switch {
-	case err != nil:
-		return err
-	case check != nil && strings.HasPrefix(reply, "# Cluster"):
-		return check.FromInfo(reply)
-	case check != nil || reply != "+PONG":
-		return fmt.Errorf("%s answers %.80q", addr, reply)
-	}
-	return nil
+	reply, err = probe.Send("tcp", addr, user, password, tc, command)
+	return addr, reply, err
 }
 
 func isLoopback(host string) bool {

@@ -29,12 +29,17 @@ type subcommand struct {
 // subcommands returns the table, in the order of the help.
 func subcommands() []subcommand {
 	return []subcommand{
+		{name: "cluster start", summary: "run a cluster on this machine", help: clusterStartHelp, settings: true, run: clusterStart},
+
 		{name: "ping", summary: "check whether a node answers", help: pingHelp, settings: true, run: ping},
 		{name: "check", summary: "verify the data of a stopped node", help: checkHelp, run: check},
 
 		{name: "import", summary: "copy the keys of Redis", help: importHelp + transferHelp, run: named("import", move)},
 		{name: "backup", summary: "save the keys of a node or a cluster", help: backupHelp + transferHelp, run: named("backup", move)},
 		{name: "restore", summary: "load a back-up", help: restoreHelp + transferHelp, run: named("restore", move)},
+
+		{name: "completion", summary: "print a shell's completion script", help: completionHelp, words: "bash zsh fish", run: completion},
+		{name: "man", summary: "print the manual page", help: manHelp, run: man},
 	}
 }
 
