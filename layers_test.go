@@ -21,11 +21,12 @@ var layers = map[string]struct{ may, why string }{
 		internal/progress internal/version node rdb replication/replica system transfer`,
 		"the command starts nodes through package node, and reads only the directories of stopped ones"},
 	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
-		internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
+		internal/kube internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
 		transfer uring`,
 		"node wires the parts, and must not know the command"},
 	"node/nodetest":    {"internal/probe node", "the helper for tests knows nodes only from outside"},
 	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
+	"internal/kube":    {"", "it asks Kubernetes, and must not know what a node does with the answer"},
 	"internal/probe":   {"", "it asks a node as a client does"},
 	"internal/version": {"", "the version comes from the build alone"},
 

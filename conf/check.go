@@ -94,8 +94,12 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 	if !c.Cluster {
 		needs(add, "cluster-enabled", given{"join", len(c.Join) > 0}, given{"cluster-secret", c.ClusterSecret != ""},
 			given{"tls-cluster", c.TLSCluster}, given{"tls-cluster-optional", c.TLSClusterOptional},
-			given{"cluster-second-secret", c.ClusterSecondSecret != ""}, given{"cluster-secret-optional", c.ClusterSecretOptional})
+			given{"cluster-second-secret", c.ClusterSecondSecret != ""}, given{"cluster-secret-optional", c.ClusterSecretOptional},
+			given{"kubernetes-pod", c.KubernetesPod != ""})
 		return
+	}
+	if len(c.Join) == 0 {
+		needs(add, "join", given{"kubernetes-pod", c.KubernetesPod != ""})
 	}
 	if len(c.Bind) == 0 {
 		add("a cluster node needs an address to listen on", "cluster-enabled", "bind")
@@ -128,7 +132,8 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 		}
 	}
 	if c.ClusterSecret == "" {
-		needs(add, "cluster-secret", given{"cluster-secret-optional", c.ClusterSecretOptional})
+		needs(add, "cluster-secret", given{"cluster-secret-optional", c.ClusterSecretOptional},
+			given{"kubernetes-pod", c.KubernetesPod != ""})
 	}
 }
 

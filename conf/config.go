@@ -116,6 +116,10 @@ type Config struct {
 	PIDFile    string // path; "" for none
 	Supervised string // "no", "systemd" or "auto"
 
+	KubernetesPod     string // such as "rldb-0"; "" if the members do not follow a StatefulSet
+	KubernetesAPI     string // host and port of the pod's API server; "" without KubernetesPod
+	KubernetesAccount string // directory with the files of the pod's service account; "" without KubernetesPod
+
 	SlowlogLogSlowerThan    int    // microseconds; see the table
 	SlowlogMaxLen           int    // most entries
 	LatencyMonitorThreshold int    // milliseconds; 0 for none

@@ -9,7 +9,8 @@ const helpHead = `Each key below is a flag (--maxclients 500 or --maxclients=500
 variable (RLDB_MAXCLIENTS=500), and a key of the JSON object in the config file
 ({"maxclients": 500}). Flags override the environment, which overrides the file.
 Write a value that begins with two dashes as --key=--value. CONFIG SET can change
-keys marked "live" while the node runs.
+keys marked "live" while the node runs. For a password or secret, a variable such as
+RLDB_REQUIREPASS_FILE may name a file that contains it.
 
 FILE may also be a redis.conf, and each of its directives is a flag. Directives
 without meaning here are listed in the log; those that rldb cannot honour are refused.

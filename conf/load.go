@@ -32,7 +32,7 @@ func Load(src Sources) (*Config, error) {
 	if flags.ask != nil {
 		return nil, flags.ask
 	}
-	env := parseEnv(src.Environ)
+	env := parseEnv(src)
 
 	l := newLoader(src)
 	shared := &reading{src: src, dir: src.Dir}
@@ -56,6 +56,7 @@ func Load(src Sources) (*Config, error) {
 	}
 	l.settleDurability()
 	l.settleSupervision(src.Environ)
+	l.settleKubernetes(src.Environ)
 	l.settleOthers()
 	l.check()
 	if len(l.faults) > 0 {

@@ -43,6 +43,7 @@ type Node struct {
 	shutdowns  chan struct{}  // see ShutdownRequests
 	closing    chan struct{}  // closed before the parts are closed
 	background sync.WaitGroup // the goroutines that serve metrics and look at open files
+	rejoining  rejoining      // see startRejoining
 	stop       sync.Once      // runs Close or Shutdown
 	stopErr    error          // the result of stop
 }
@@ -67,6 +68,7 @@ func Start(o Options) (*Node, error) {
 		n.Close()
 		return nil, err
 	}
+	n.startRejoining(cfg)
 	return n, nil
 }
 

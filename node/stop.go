@@ -21,11 +21,14 @@ func (n *Node) Close() error {
 // A member with the memory engine first waits while other members still get its data, until shutdown-timeout has passed
 // or ctx is done. Every member then hands its slots over, and gives its clients a few seconds to follow them. ctx does
 // not shorten that.
+//
+// With kubernetes-pod, a member that its StatefulSet no longer includes first leaves the cluster, unless ctx is done before.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.stop.Do(func() {
+		err := n.leaveIfScaledDown(ctx)
 		n.awaitCopies(ctx)
 		n.drain()
-		n.stopErr = n.closeParts()
+		n.stopErr = errors.Join(err, n.closeParts())
 	})
 	return n.stopErr
 }
@@ -107,6 +110,7 @@ func (n *Node) drain() {
 func (n *Node) closeParts() error {
 	close(n.closing)
 	defer close(n.shutdowns) // when no command runs any more
+	n.stopRejoining()
 	if n.metrics != nil {
 		n.metrics.Close()
 	}
