@@ -115,8 +115,12 @@ func TestSupervised(t *testing.T) {
 	defer systemd.Close()
 	must(t, systemd.SetDeadline(time.Now().Add(startTimeout)))
 	expect := func(want string) {
-		b := make([]byte, 100)
-		if n, _, err := systemd.ReadFrom(b); string(b[:n]) != want {
+		b := make([]byte, 1000)
+		n, _, err := systemd.ReadFrom(b)
+		for err == nil && bytes.HasPrefix(b[:n], []byte("EXTEND_TIMEOUT_USEC=")) {
+			n, _, err = systemd.ReadFrom(b)
+		}
+		if first, _, _ := strings.Cut(string(b[:n]), "\n"); first != want {
 			t.Fatalf("systemd got %q and %v, want %s", b[:n], err, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"log/slog"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -17,6 +18,17 @@ const (
 	defaultPercent = 100                   // Go's GOGC
 	leastHeap      = 4 << 20               // Go multiplies this size by GOGC too, and collects no smaller heap
 )
+
+// limitMemory makes Go collect garbage more often when its own memory nears nine tenths of the bytes that the process may
+// use, unless GOMEMLIMIT is set. allowed is 0 if it is unknown.
+func limitMemory(allowed int64, log *slog.Logger) {
+	if os.Getenv("GOMEMLIMIT") != "" || allowed == 0 {
+		return
+	}
+	limit := allowed / 10 * 9
+	debug.SetMemoryLimit(limit)
+	log.Debug("Go's memory limit is set", "bytes", limit)
+}
 
 // collector is the part of Go's runtime that pace controls.
 type collector struct {

@@ -39,13 +39,3 @@ func writePID(cfg *conf.Config, log *slog.Logger) (remove func()) {
 		}
 	}
 }
-
-// notify tells systemd the node's state, if the node is supervised.
-func notify(cfg *conf.Config, log *slog.Logger, state string) {
-	if cfg.NotifySocket == "" {
-		return
-	}
-	if err := system.Notify(cfg.NotifySocket, state); err != nil {
-		log.Warn("cannot notify systemd", "err", err)
-	}
-}

@@ -36,8 +36,13 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 
 	stop := make(chan os.Signal, 2)
 	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
+	limitMemory(cfg.MachineMemory, log)
+	systemd := newSupervisor(cfg.NotifySocket, log)
+	stopExtending := systemd.extendStart()
 	n, err := node.Start(node.Options{Config: cfg, Logger: log, LogLevel: level, OwnsProcess: true})
+	stopExtending()
 	if err != nil {
+		systemd.send(status("cannot start: " + err.Error()))
 		log.Error("rldb cannot start", "err", err)
 		if cfg.LogFile != "" {
 			fmt.Fprintln(stderr, "rldb cannot start:", err)
@@ -47,13 +52,14 @@ func serve(src conf.Sources, stdout, stderr io.Writer) int {
 	paceCollector()
 	go forwardShutdowns(n, stop)
 	defer writePID(cfg, log)()
-	notify(cfg, log, "READY=1")
+	stopReporting := systemd.ready(addresses(n), cfg.Cluster, n.Ready)
 	fmt.Fprintf(stdout, "rldb %s is ready: %s, engine %s, pid %d\n",
 		version.Current().Version, addresses(n), cfg.Engine, os.Getpid())
 	log.Info(readyLine)
 	sig := <-stop
 	log.Info("stopping", "signal", sig.String())
-	notify(cfg, log, "STOPPING=1")
+	stopReporting()
+	systemd.send("STOPPING=1\n" + status("stopping"))
 	if err := shutDown(n, stop); err != nil {
 		log.Error("stopping failed", "err", err)
 		return 1
