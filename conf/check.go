@@ -132,8 +132,7 @@ func clusterClashes(c *Config, add func(reason string, keys ...string)) {
 		}
 	}
 	if c.ClusterSecret == "" {
-		needs(add, "cluster-secret", given{"cluster-secret-optional", c.ClusterSecretOptional},
-			given{"kubernetes-pod", c.KubernetesPod != ""})
+		needs(add, "cluster-secret", given{"cluster-secret-optional", c.ClusterSecretOptional})
 	}
 }
 
