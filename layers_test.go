@@ -18,7 +18,8 @@ const module = "github.com/rldb/rldb"
 var layers = map[string]struct{ may, why string }{
 	"": {"internal/cli", "main only calls the command"},
 	"internal/cli": {`certs clock cluster command conf engine engine/bitcask engine/lsm internal/dump internal/probe
-		internal/progress internal/version node rdb replication/replica system transfer`,
+		internal/progress internal/version node rdb replication/replica system transfer
+		internal/overview`,
 		"the command starts nodes through package node, and reads only the directories of stopped ones"},
 	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
 		internal/kube internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system

@@ -1,16 +1,12 @@
 package cli
 
 import (
-	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/rldb/rldb/certs"
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/internal/probe"
 	"github.com/rldb/rldb/system"
@@ -103,37 +99,12 @@ func ownHost(cfg *conf.Config) string {
 
 // ask sends a command to the node at an address; "" means the node of the configuration.
 func ask(cfg *conf.Config, at, command string) (addr, reply string, err error) {
-	host, port := ownHost(cfg), strconv.Itoa(max(cfg.Port, cfg.TLSPort))
-	if cfg.ServesPlain() {
-		port = strconv.Itoa(cfg.Port)
+	t, err := newTarget(cfg)
+	if err != nil {
+		return "", "", err
 	}
-	if at != "" {
-		host = at
-		if h, p, err := net.SplitHostPort(at); err == nil {
-			host, port = h, p
-		}
-	}
-	var tc *tls.Config
-	if !cfg.ServesPlain() {
-		files := certs.Files{
-			Cert: cfg.TLSCert, Key: cfg.TLSKey, ClientCert: cfg.TLSClientCert, ClientKey: cfg.TLSClientKey, CA: cfg.TLSCA,
-		}
-		set, err := certs.Load(files, os.ReadFile)
-		if err != nil {
-			return "", "", err
-		}
-		tc = set.Dial()
-		if at == "" || isLoopback(host) {
-			tc = set.DialSelf()
-		}
-	}
-	addr = net.JoinHostPort(host, port)
+	addr = t.address(at)
 	user, password := cfg.Login()
-	reply, err = probe.Send("tcp", addr, user, password, tc, command)
+	reply, err = probe.Send("tcp", addr, user, password, t.tls(addr, at == ""), command)
 	return addr, reply, err
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }

@@ -30,6 +30,12 @@ type subcommand struct {
 func subcommands() []subcommand {
 	return []subcommand{
 		{name: "cluster start", summary: "run a cluster on this machine", help: clusterStartHelp, settings: true, run: clusterStart},
+		{name: "status", summary: "show all members, and what needs attention", help: statusHelp, settings: true, run: showStatus},
+		{name: "top", summary: "show hot keys, big keys and slow commands", help: topHelp, settings: true, run: showTop},
+		{name: "member add", summary: "add a node to a cluster", help: memberAddHelp, settings: true, run: memberAdd},
+		{name: "member remove", summary: "remove a member, alive or dead", help: memberRemoveHelp, settings: true, run: memberRemove},
+		{name: "member replace", summary: "put a new node in a member's place", help: memberReplaceHelp, settings: true, run: memberReplace},
+		{name: "member recover", summary: "go on after losing the majority", help: memberRecoverHelp, settings: true, run: memberRecover},
 
 		{name: "ping", summary: "check whether a node answers", help: pingHelp, settings: true, run: ping},
 		{name: "check", summary: "verify the data of a stopped node", help: checkHelp, run: check},
