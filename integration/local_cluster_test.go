@@ -127,7 +127,7 @@ func TestClusterStart(t *testing.T) {
 		}
 	}
 
-	p, nodes = startLocalCluster(t, dir, "--requirepass", "secret")
+	p, nodes = startLocalCluster(t, dir, "--requirepass", "secret") // at other ports
 	want(nodes[2], ":4", "INCR", "n")
 	want(nodes[0], "cluster_known_nodes:3", "CLUSTER", "INFO")
 	for _, n := range nodes {
@@ -151,8 +151,8 @@ func TestClusterStartFails(t *testing.T) {
 		p := runClusterStart(t, "--port", "0", "--dir", dir)
 		wantFailure(t, p, "node 2 has failed (exit status 1)")
 		left, _ := filepath.Glob(filepath.Join(dir, "*.pid"))
-		if !strings.Contains(p.log.String(), "not a directory") || len(left) > 0 {
-			t.Errorf("it prints %q and leaves %q, want the cause and no process", p.log, left)
+		if !strings.Contains(p.log.String(), "not a directory") || strings.Contains(p.log.String(), "node 1") || len(left) > 0 {
+			t.Errorf("it prints %q and leaves %q, want only the cause, and no process", p.log, left)
 		}
 	})
 }

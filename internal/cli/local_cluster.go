@@ -78,12 +78,12 @@ func (c *localCluster) run() error {
 	}
 	defer os.Remove(pidFile)
 	if err := c.start(); err != nil {
-		c.stopAll() // err is the cause of whatever else fails
+		c.stopAll(io.Discard) // err is the cause of whatever else fails
 		return err
 	}
 	c.announce()
 	c.watch()
-	if err := c.stopAll(); err != nil {
+	if err := c.stopAll(c.stderr); err != nil {
 		return err
 	}
 	fmt.Fprintln(c.stderr, "All nodes have stopped. Their directories are in", c.first.Dir)
@@ -215,19 +215,20 @@ func (c *localCluster) restartEnded() {
 
 // stopAll stops the nodes that run, and waits for them. A further signal is passed on, and ends their wait for each
 // other. The error names the nodes that have failed, now or earlier.
-func (c *localCluster) stopAll() error {
+func (c *localCluster) stopAll(notes io.Writer) error {
 	c.eachProcess(terminate)
 	deadline := time.After(c.first.ShutdownTimeout + localStopTime)
 	for c.running() {
 		select {
 		case e := <-c.ended:
 			if text := e.note(); e.err != nil {
-				fmt.Fprintln(c.stderr, text)
-				e.node.failed = true
+				fmt.Fprintln(notes, text)
+				e.node.failed = e.node.failed || deadline == nil
 			}
 		case <-c.stop:
 			c.eachProcess(terminate)
 		case <-deadline:
+			deadline = nil
 			c.eachProcess((*os.Process).Kill)
 		}
 	}
