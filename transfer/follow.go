@@ -39,7 +39,7 @@ type follower struct {
 const aheadCommands = 2048
 
 // Follow copies the keys of a running Redis, and then repeats its writes until ctx ends. It returns nil if rldb has all of
-// them then. If merges is set, rldb has keys of its own.
+// them then. If merges is set, rldb has keys of its own. The source may also be a standalone node of rldb.
 func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, merges bool) error {
 	source := newServer(from)
 	defer source.Close()
@@ -48,6 +48,9 @@ func Follow(ctx context.Context, from *redis.Options, to *Server, r *Report, mer
 	f.mirror, err = newMirror(ctx, source, loader{ctx: ctx, to: to, report: r}, merges)
 	if err == nil {
 		f.link, err = dialReplica(ctx, from, "?", -2, &f.applied)
+	}
+	if isNode(err) {
+		return followNode(ctx, from, to, r)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", from.Addr, err)

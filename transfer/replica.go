@@ -182,6 +182,8 @@ func Redis(ctx context.Context, o *redis.Options) Source {
 		if err == nil {
 			defer l.close()
 			_, err = l.snapshot(ctx, visit)
+		} else if isNode(err) {
+			err = nodeKeys(ctx, o, visit)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Addr, err)
