@@ -24,6 +24,7 @@ type testCluster struct {
 	t           testing.TB
 	nodes       []*clusterNode
 	longRetries bool // clients of startCheckedLoad wait for slow nodes, because no node hangs in this test
+	freshMaps   bool // with longRetries, they still notice soon that a node has gone, as docs/clients.md advises
 }
 
 // clusterOptions are what tests vary. The zero value is rldb with its default settings, but with the memory engine.

@@ -113,10 +113,11 @@ func (h countingHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 func (c *testCluster) countingClient() *redis.ClusterClient {
 	return c.client(func(o *redis.ClusterOptions) {
 		timeout := time.Second
+		if !c.longRetries || c.freshMaps {
+			fastFailover(o)
+		}
 		if c.longRetries {
 			timeout, o.MaxRedirects = replyTimeout, 10*defaultRedirects
-		} else {
-			fastFailover(o)
 		}
 		o.ReadTimeout, o.WriteTimeout, o.DialTimeout = timeout, timeout, timeout
 		o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
