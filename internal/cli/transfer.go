@@ -27,7 +27,8 @@ Copies the keys of Redis into a running node or its cluster. SOURCE is one of:
 
   FILE               an RDB file, such as dump.rdb; - is standard input
   DIR, FILE.aof      an append-only log, such as appendonlydir
-  redis://HOST:PORT  a running Redis: copies it, and follows it until Control-C
+  redis://HOST:PORT  a running Redis or standalone rldb: copies it, and follows
+                     it until Control-C
 
   --merge     allow that rldb has keys; those with the same names are replaced
   --compare   change nothing, and list the keys that differ
