@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/rldb/rldb/ring"
 )
@@ -31,6 +33,8 @@ type feeds struct {
 	messenger Messenger // nil without a cluster; then nothing is counted
 	life      uint64
 	filled    func() // runs after a mirror has been refilled
+
+	subscribed atomic.Int64 // the time of the last subscription, in Unix ns
 
 	mu      sync.Mutex // guards the fields below and those of each feed; a leaf
 	counts  map[topic]int
@@ -60,6 +64,9 @@ type awaitedVersion struct {
 func (x *feeds) count(kind topicKind, name string, delta int) {
 	if x.messenger == nil {
 		return
+	}
+	if delta > 0 {
+		x.subscribed.Store(time.Now().UnixNano())
 	}
 	t := topic{kind, name}
 	x.mu.Lock()

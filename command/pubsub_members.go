@@ -11,11 +11,12 @@ import (
 
 // With forward all, a message goes to all members, so its delivery does not depend on mirrors. The reply to PUBLISH waits
 // for them. A script does not wait, so its message may arrive after a client has seen the reply and has subscribed. A member
-// therefore drops such a message if the sender has rightly found no receiver.
+// therefore drops such a message if the sender has rightly found no receiver, and if its last subscription is later than the
+// message. Wall clocks decide that. Their error can only affect a subscription that is made while the message is under way.
 //
 // A publication is notePublication, the kind of the topic, whether it must be delivered, the life and the version of the
-// mirror in 8 bytes each, the length of the channel in 4 bytes, the channel, and the text.
-const publicationHeader = 3 + 8 + 8 + 4
+// mirror and the time in Unix ns in 8 bytes each, the length of the channel in 4 bytes, the channel, and the text.
+const publicationHeader = 3 + 8 + 8 + 8 + 4
 
 const (
 	// maxPublication is the most bytes of a channel and a text, with forward all. They fit into any cluster's frames.
@@ -93,7 +94,8 @@ func (s *Server) publishElsewhere(kind topicKind, channel, text []byte, c *call)
 	note := append(make([]byte, publicationHeader, publicationHeader+len(channel)+len(text)), channel...)
 	note = append(note, text...)
 	note[0], note[1] = notePublication, byte(kind)
-	binary.BigEndian.PutUint32(note[19:], uint32(len(channel)))
+	binary.BigEndian.PutUint64(note[19:], uint64(time.Now().UnixNano()))
+	binary.BigEndian.PutUint32(note[27:], uint32(len(channel)))
 	for _, to := range s.mirrors.addressees(room[:0], kind, channel) {
 		if to.life == 0 && kind == channelTopic { // it may be of an older version
 			s.hub.feeds.messenger.PublishTo(to.member, channel, text)
@@ -125,18 +127,25 @@ func (s *Server) takePublication(from ring.ID, note []byte) error {
 	if len(note) < publicationHeader {
 		return errMessage
 	}
-	kind, rest, length := topicKind(note[1]), note[publicationHeader:], binary.BigEndian.Uint32(note[19:])
+	kind, rest, length := topicKind(note[1]), note[publicationHeader:], binary.BigEndian.Uint32(note[27:])
 	if kind != channelTopic && kind != shardTopic || uint64(length) > uint64(len(rest)) {
 		return errMessage
 	}
+	life, version := binary.BigEndian.Uint64(note[3:]), binary.BigEndian.Uint64(note[11:])
+	sent := int64(binary.BigEndian.Uint64(note[19:]))
 	switch {
-	case note[2] == 0 && s.hub.feeds.knewAll(from, binary.BigEndian.Uint64(note[3:]), binary.BigEndian.Uint64(note[11:])):
+	case note[2] == 0 && !s.subscribedBefore(sent, kind, rest[:length]) && s.hub.feeds.knewAll(from, life, version):
 	case kind == channelTopic:
 		s.Deliver(rest[:length], rest[length:])
 	default:
 		s.hub.publish(kind, rest[:length], rest[length:], nil)
 	}
 	return nil
+}
+
+// subscribedBefore reports whether a channel has receivers at this node, and nobody has subscribed after a time in Unix ns.
+func (s *Server) subscribedBefore(at int64, kind topicKind, channel []byte) bool {
+	return s.ownReceivers(kind, channel) > 0 && s.hub.feeds.subscribed.Load() <= at
 }
 
 // changeTopics makes the replies that the command writes next wait until the members know the client's subscriptions. The
@@ -201,11 +210,15 @@ func (s *Server) inMirrors(number func(*mirror) int) int {
 
 // receivers returns what publish would return now.
 func (s *Server) receivers(kind topicKind, channel []byte) int {
-	n := s.inMirrors(func(m *mirror) int { return m.receivers(kind, channel) })
+	return s.ownReceivers(kind, channel) + s.inMirrors(func(m *mirror) int { return m.receivers(kind, channel) })
+}
+
+// ownReceivers is receivers for this node's clients.
+func (s *Server) ownReceivers(kind topicKind, channel []byte) int {
 	if kind == channelTopic {
-		return n + s.hub.receivers(channel)
+		return s.hub.receivers(channel)
 	}
-	return n + s.hub.listeners(kind, channel)
+	return s.hub.listeners(kind, channel)
 }
 
 // listeners returns the number of subscribers of a topic, for PUBSUB.

@@ -70,7 +70,8 @@ func TestUnconfirmedSubscriptions(t *testing.T) {
 	}
 }
 
-// TestMessageForAnUnknownSubscriber checks that PUBLISH reaches a subscriber whose node has not reported it yet.
+// TestMessageForAnUnknownSubscriber checks that messages reach a subscriber whose node has not reported it yet, unless they
+// are older than the subscription.
 func TestMessageForAnUnknownSubscriber(t *testing.T) {
 	sender, fromSender := startWithHeldNotes(t)
 	receiver, fromReceiver := startWithHeldNotes(t)
@@ -85,19 +86,23 @@ func TestMessageForAnUnknownSubscriber(t *testing.T) {
 			x.done(answer, nil)
 		}
 	}
+	sender.srv.publish(channelTopic, []byte("room"), []byte("early event"), nil, nil)
 	subscriber, publisher := receiver.dial(2), sender.dial(2)
 	subscriber.send("SUBSCRIBE", "room")
 	eventually(t, "the subscription exists", func() bool { return receiver.srv.hub.count(channelTopic) == 1 })
+	sender.srv.publish(channelTopic, []byte("room"), []byte("late event"), nil, nil)
 	publisher.send("PUBLISH", "room", "hello")
 	var notes []slowNote
 	eventually(t, "the message is sent", func() bool {
 		notes = append(notes, fromSender.take()...)
-		return len(notes) > 0
+		return len(notes) == 3
 	})
-	notes[0].done(receiver.srv.TakeNote(b, notes[0].note))
+	for _, x := range notes {
+		x.done(receiver.srv.TakeNote(b, x.note))
+	}
 	fromReceiver.answerAll()
 	receiver.srv.Deliver([]byte("room"), []byte("next"))
-	for _, want := range []string{"subscribe", "hello"} {
+	for _, want := range []string{"subscribe", "late event", "hello"} {
 		if got, err := subscriber.read(); err != nil || !strings.Contains(got, want) {
 			t.Fatalf("got %q, %v; want %q", got, err, want)
 		}
