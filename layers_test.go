@@ -23,7 +23,7 @@ var layers = map[string]struct{ may, why string }{
 		"the command starts nodes through package node, and reads only the directories of stopped ones"},
 	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
 		internal/kube internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
-		transfer uring`,
+		transfer uring internal/console`,
 		"node wires the parts, and must not know the command"},
 	"node/nodetest":    {"internal/probe node", "the helper for tests knows nodes only from outside"},
 	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
@@ -33,6 +33,7 @@ var layers = map[string]struct{ may, why string }{
 
 	"internal/progress": {"", "a bar does not depend on the work that it shows"},
 	"internal/overview": {"", "it asks the members as a client does"},
+	"internal/console":  {"acl internal/overview", "it shows what a client can ask for, and must not know how a node is wired"},
 
 	"cluster": {`clock command engine eviction membership metrics record replication replication/coordinator replication/exact
 		replication/holdings replication/peer replication/repair replication/replica replication/task ring system`,

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/rldb/rldb/acl"
@@ -137,12 +136,8 @@ func cmdAuth(c *call) {
 
 // authenticate logs the client in. If it fails, it changes nothing.
 func (c *call) authenticate(name, password []byte) {
-	u := new(acl.User) // a name that does not exist takes as long as a wrong password
-	a := c.srv.users.Get(string(name))
-	if a != nil {
-		u = cmp.Or(a.User(), u)
-	}
-	if !u.Accepts(password) {
+	a := c.srv.users.account(string(name), password)
+	if a == nil {
 		c.logDenial(acl.Denial{Reason: acl.DeniedLogin, Context: c.logContext(), Object: string(c.Args[0]), User: string(name)})
 		c.Fail(errWrongPass)
 		return

@@ -344,7 +344,7 @@ func monitoringKeys(c *Config) []row {
 			kind: number[int]{&c.LatencyMonitorThreshold, 1, 0, math.MaxInt64},
 			doc:  "log events that take longer, in milliseconds; 0 logs none"},
 		{name: "metrics-port", def: "0", kind: number[int]{&c.MetricsPort, 1, 0, maxPort},
-			doc: "TCP port of the Prometheus metrics, /healthz, /readyz and /safe-to-stop; 0 opens none"},
+			doc: "TCP port of the Prometheus metrics, /healthz, /readyz, /safe-to-stop and the console; 0 opens none"},
 		{name: "log-level", def: "info", live: true, kind: choice{&c.LogLevel, []string{"debug", "info", "warn", "error"}},
 			doc: "lowest level of messages that are logged"},
 		{name: "loglevel", shows: "log-level", def: "notice", live: true, kind: redisLevel{&c.LogLevel, &c.logVerbose},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rldb/rldb/conf"
 	"github.com/rldb/rldb/engine/lsm"
+	"github.com/rldb/rldb/internal/console"
 	"github.com/rldb/rldb/system"
 )
 
@@ -25,7 +26,7 @@ func fileUse(cfg *conf.Config, members int) int {
 	addresses := max(len(cfg.Bind), 1)
 	n := process + 6*loops(cfg) + 4*addresses
 	if cfg.MetricsPort != 0 {
-		n += metricsConns * addresses
+		n += metricsConns*addresses + console.MostViewers*max(members, 1)
 	}
 	if cfg.Cluster { // gossip, a connection in each direction, and members that join
 		n += 24 + 2*addresses + 2*max(members, len(cfg.Join), 8)

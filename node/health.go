@@ -45,7 +45,7 @@ func (n *Node) checks() map[probe.Check]func() error {
 }
 
 // withChecks adds the paths of the checks to the handler of the metrics port.
-func (n *Node) withChecks(others http.Handler) http.Handler {
+func (n *Node) withChecks(others http.Handler) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/", others)
 	for c, answer := range n.checks() {

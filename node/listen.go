@@ -15,6 +15,7 @@ import (
 
 	"github.com/rldb/rldb/certs"
 	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/internal/console"
 	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/system"
 )
@@ -123,11 +124,11 @@ func (n *Node) listenTCP(setting string, port int) (all []net.Listener, _ int, e
 }
 
 const (
-	metricsConns   = 8                // open connections for metrics at each address
-	metricsTimeout = 10 * time.Second // for a request, from its first byte to its last
+	metricsConns   = 8 + console.MostViewers // open connections to the metrics port at each address
+	metricsTimeout = 10 * time.Second        // for a request, from its first byte to its last
 )
 
-// serveMetrics answers /metrics, /healthz and the checks at the port for them, if there is one.
+// serveMetrics answers /metrics, /healthz, the checks and the console at the port for them, if there is one.
 func (n *Node) serveMetrics(cfg *conf.Config) error {
 	if cfg.MetricsPort == 0 {
 		return nil
@@ -136,8 +137,10 @@ func (n *Node) serveMetrics(cfg *conf.Config) error {
 	if err != nil {
 		return err
 	}
+	routes := n.withChecks(metrics.Handler(n.figures))
+	n.addConsole(routes, cfg)
 	n.metrics = &http.Server{
-		Handler:     n.withChecks(metrics.Handler(n.figures)),
+		Handler: routes, ConnContext: console.ConnContext,
 		ErrorLog:    slog.NewLogLogger(n.log.Handler(), slog.LevelWarn),
 		ReadTimeout: metricsTimeout, WriteTimeout: metricsTimeout,
 		// Server.Close does not wait for handlers, which use the other parts of the node.
@@ -151,9 +154,13 @@ func (n *Node) serveMetrics(cfg *conf.Config) error {
 		},
 	}
 	for _, ln := range listeners {
+		// Further connections wait in the kernel's queue, where they take no file descriptor.
+		ln = netutil.LimitListener(ln, metricsConns)
+		if cfg.TLSPort != 0 {
+			ln = console.WithTLS(ln, n.certs.Clients())
+		}
 		n.background.Go(func() {
-			// Further connections wait in the kernel's queue, where they take no file descriptor.
-			if err := n.metrics.Serve(netutil.LimitListener(ln, metricsConns)); !errors.Is(err, http.ErrServerClosed) {
+			if err := n.metrics.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
 				n.log.Error("serving metrics ended", "err", err)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 	"github.com/rldb/rldb/cluster"
 	"github.com/rldb/rldb/command"
 	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/internal/console"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -30,8 +31,9 @@ type Node struct {
 	cluster  *cluster.Node // nil for a standalone node
 	store    *replica.Store
 	time     *clock.Clock
-	certs    *certs.Keeper // nil without TLS
-	metrics  *http.Server  // nil without a metrics port
+	certs    *certs.Keeper   // nil without TLS
+	metrics  *http.Server    // nil without a metrics port
+	events   *console.Events // the same
 
 	addrs       []net.Addr
 	port        atomic.Int64 // the TCP port for clients
@@ -62,6 +64,10 @@ func Start(o Options) (*Node, error) {
 	n := &Node{
 		log: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)), ownsProcess: o.OwnsProcess,
 		shutdowns: make(chan struct{}, pendingShutdowns), closing: make(chan struct{}),
+	}
+	if cfg.MetricsPort != 0 {
+		n.events = new(console.Events)
+		n.log = slog.New(n.events.Handler(n.log.Handler()))
 	}
 	logNotes(cfg, n.log)
 	if err := n.open(cfg, level); err != nil {
