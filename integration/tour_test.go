@@ -89,6 +89,9 @@ func newTour(t *testing.T) *tour {
 		replace = append(replace, port, c.ports[port])
 	}
 	c.replace = strings.NewReplacer(replace...)
+	binary, err := filepath.Abs(nodeBinary(t, true))
+	must(t, err)
+	must(t, os.Symlink(binary, filepath.Join(c.dir, "rldb")))
 	script := fmt.Sprintf("#!/bin/sh\nexec %s --no-raw \"$@\"\n", findProgram(t, "redis-cli"))
 	must(t, os.WriteFile(filepath.Join(c.path, "redis-cli"), []byte(script), 0o755))
 	return c
