@@ -19,11 +19,11 @@ var layers = map[string]struct{ may, why string }{
 	"": {"internal/cli", "main only calls the command"},
 	"internal/cli": {`certs clock cluster command conf engine engine/bitcask engine/lsm internal/dump internal/probe
 		internal/progress internal/version node rdb replication/replica system transfer
-		internal/overview`,
+		internal/overview internal/backups internal/objects`,
 		"the command starts nodes through package node, and reads only the directories of stopped ones"},
 	"node": {`certs clock cluster command conf engine engine/bitcask engine/lsm engine/memory eviction internal/dump
 		internal/kube internal/probe internal/version membership metrics rdb record replication/peer replication/replica resp system
-		transfer uring internal/console`,
+		transfer uring internal/console internal/backups internal/objects`,
 		"node wires the parts, and must not know the command"},
 	"node/nodetest":    {"internal/probe node", "the helper for tests knows nodes only from outside"},
 	"internal/dump":    {"command engine rdb replication/replica", "it reads keys, and must not know where they go"},
@@ -46,7 +46,7 @@ var layers = map[string]struct{ may, why string }{
 	"clock":      {"", "the node's time must not know keys, connections or who is a member"},
 	"prefetch":   {"", "the processor's caches do not depend on what the bytes mean"},
 	"rdb":        {"", "Redis's formats are pure"},
-	"transfer":   {"rdb ring system", "the tools that move data are clients: they must not know how a node works"},
+	"transfer":   {"glob rdb ring system", "the tools that move data are clients: they must not know how a node works"},
 	"uring":      {"", "system calls do not depend on what the bytes mean"},
 	"resp":       {"prefetch uring", "the front end must not know what commands mean or where data is stored"},
 	"collection": {"", "collections must not know where they are stored"},
@@ -101,6 +101,12 @@ var layers = map[string]struct{ may, why string }{
 	"sim": {`clock collection engine membership membership/change record replication replication/coordinator replication/exact
 		replication/remote replication/repair replication/replica replication/slotlog replication/task ring sim/coroutine`,
 		"a simulated node is what package node makes of its parts, without sockets"},
+	"internal/backups": {"internal/objects metrics transfer",
+		"back-ups must not know how a node works"},
+	"internal/objects": {"system",
+		"storage must not know what the bytes mean"},
+	"internal/objects/s3test": {"",
+		"the storage for tests knows no client"},
 	"sim/coroutine":   {"replication/task", "tasks do not know what they do"},
 	"integration":     {"", "integration tests drive the real binary from outside"},
 	"integration/run": {"", "it runs go test, and knows no test"},
@@ -113,12 +119,14 @@ var only = map[string]string{
 	// bench disturbs clusters, and how long users are without writes depends on the client.
 	"github.com/redis/go-redis/v9":     "node internal/cli internal/overview cluster transfer integration bench",
 	"golang.org/x/sys/unix":            "resp uring clock engine/memory engine/bitcask engine/lsm integration",
+	"github.com/minio/minio-go/v7":     "internal/objects",
 	"github.com/spaolacci/murmur3":     "engine record ring",
 	"github.com/hashicorp/memberlist":  "membership",
 	"github.com/cockroachdb/pebble/v2": "engine/lsm",
 	module + "/engine/memory": `node command replication replication/coordinator replication/remote replication/repair
 		replication/replica replication/exact cluster engine/bitcask`,
 	module + "/conf":                       ". node internal/cli",
+	"github.com/johannesboyne/gofakes3":    "internal/objects/s3test",
 	"github.com/prometheus/client_golang/": "",
 }
 

@@ -29,6 +29,9 @@ func (w *infoWriter) persistence() {
 	w.Constants("aof_rewrites_consecutive_failures:0")
 	w.Field("aof_last_write_status", status(engineStat(st, "_writes_refused") == 0))
 	w.Constants("aof_last_cow_size:0 module_fork_in_progress:0 module_fork_last_cow_size:0")
+	if w.srv.opt.Backups != nil {
+		w.srv.opt.Backups(w.Report)
+	}
 	if !w.srv.opt.Durable {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rldb/rldb/command/internal/datatype"
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/eviction"
+	"github.com/rldb/rldb/metrics"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
 )
@@ -106,6 +107,8 @@ type Options struct {
 	TempFile func() (TempFile, error)
 	// Shutdown stops the node, for SHUTDOWN. It returns at once.
 	Shutdown func()
+	// Backups reports the figures of the schedule of back-ups. It is nil if there is none.
+	Backups func(*metrics.Report)
 }
 
 // TempFile is a file for data that is needed only for a while.

@@ -32,6 +32,7 @@ func clashes(c *Config) []clash {
 			"clients' certificates cannot be checked without tls-ca: set tls-ca, or set tls-auth-clients to no", true})
 	}
 	clusterClashes(c, add)
+	found = append(found, backupClashes(c)...)
 	ports := []namedPort{{"port", c.Port}, {"tls-port", c.TLSPort}, {"metrics-port", c.MetricsPort}}
 	if c.Cluster {
 		peer, gossip := c.PeerPorts(c.clientPort())

@@ -113,6 +113,14 @@ type Config struct {
 	Hostname         string // for clients, beside the host of Advertise; "" for none
 	Endpoint         string // "ip" or "hostname": whether clients are sent to Advertise or to Hostname
 
+	BackupTo       string        // s3://BUCKET/PREFIX or a directory; "" for no schedule
+	BackupInterval time.Duration // whole seconds
+	BackupKeep     int           // scheduled back-ups that are kept; 0 for all
+	S3Endpoint     string        // URL of the storage
+	S3Region       string        // "" for the default
+	S3Credentials  string        // path; "" for S3Environ
+	S3CA           string        // path of the PEM certificates of the authorities; "" for those of the system
+
 	PIDFile    string // path; "" for none
 	Supervised string // "no", "systemd" or "auto"
 
@@ -137,6 +145,8 @@ type Config struct {
 	NotifySocket  string // where systemd waits for messages; "" if the node is not supervised
 	WorkDir       string // working directory
 	MachineMemory int64  // bytes of memory this process may use; 0 if unknown
+
+	S3Environ []Secret // the variables with credentials for the storage, as NAME=VALUE; none without BackupTo
 
 	// What the node should log when it starts.
 

@@ -57,6 +57,7 @@ func Load(src Sources) (*Config, error) {
 	l.settleDurability()
 	l.settleSupervision(src.Environ)
 	l.settleKubernetes(src.Environ)
+	l.settleBackups(src.Environ)
 	l.settleOthers()
 	l.check()
 	if len(l.faults) > 0 {

@@ -42,6 +42,7 @@ func tableOf(c *Config) []section {
 		{"Encodings (what OBJECT ENCODING shows; the data does not depend on them)", encodingKeys(c)},
 		{"Cluster", clusterKeys(c)},
 		{"Addresses in a cluster, by Redis's names", announceKeys(c)},
+		{"Back-ups", backupKeys(c)},
 		{"Monitoring", monitoringKeys(c)},
 		{"Process", processKeys(c)},
 		{"Facts (shown by CONFIG GET, cannot be changed)", facts(c)},

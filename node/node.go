@@ -15,6 +15,7 @@ import (
 	"github.com/rldb/rldb/cluster"
 	"github.com/rldb/rldb/command"
 	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/internal/backups"
 	"github.com/rldb/rldb/internal/console"
 	"github.com/rldb/rldb/replication/replica"
 	"github.com/rldb/rldb/resp"
@@ -35,6 +36,8 @@ type Node struct {
 	metrics  *http.Server    // nil without a metrics port
 	events   *console.Events // the same
 
+	backups *backups.Schedule // nil without backup-to
+
 	addrs       []net.Addr
 	port        atomic.Int64 // the TCP port for clients
 	tlsPort     int          // the port for clients with TLS; 0 for none
@@ -44,7 +47,7 @@ type Node struct {
 
 	shutdowns  chan struct{}  // see ShutdownRequests
 	closing    chan struct{}  // closed before the parts are closed
-	background sync.WaitGroup // the goroutines that serve metrics and look at open files
+	background sync.WaitGroup // the goroutines that serve metrics, make back-ups and look at open files
 	rejoining  rejoining      // see startRejoining
 	stop       sync.Once      // runs Close or Shutdown
 	stopErr    error          // the result of stop

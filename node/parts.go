@@ -33,6 +33,9 @@ func (n *Node) open(cfg *conf.Config, level *slog.LevelVar) error {
 		return err
 	}
 	n.live = conf.NewLive(cfg, conf.Files{Read: os.ReadFile, Replace: system.ReplaceFile})
+	if err := n.planBackups(cfg); err != nil {
+		return err
+	}
 	eng, err := openEngine(cfg, n.log)
 	if err != nil {
 		return err
@@ -72,6 +75,7 @@ func (n *Node) open(cfg *conf.Config, level *slog.LevelVar) error {
 		return err
 	}
 	n.watchFiles()
+	n.startBackups()
 	return nil
 }
 

@@ -117,6 +117,9 @@ func (n *Node) commandOptions(c *conf.Config, eng engine.Engine) command.Options
 
 		DefaultDatabase: uint8(c.DefaultDatabase),
 	}
+	if n.backups != nil {
+		o.Backups = n.backups.Figures
+	}
 	if n.cluster != nil {
 		o.Cluster, o.Copies = n.cluster, n.cluster.Coordinator()
 	}

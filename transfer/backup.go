@@ -25,7 +25,7 @@ type backup struct {
 // tombstone is the value of a key that was deleted. Its expiry is in the past.
 var tombstone = rdb.Dump(&rdb.Value{Type: rdb.String, Items: [][]byte{nil}})
 
-// Backup writes all keys and libraries as an RDB file.
+// Backup writes all keys, libraries and users as an RDB file.
 func Backup(ctx context.Context, from *Server, to io.Writer, r *Report) error {
 	b := &backup{ctx: ctx, dumper: dumper{from: from}, report: r, earlier: new(indexReader), index: io.Discard}
 	return b.write(to)
@@ -33,9 +33,13 @@ func Backup(ctx context.Context, from *Server, to io.Writer, r *Report) error {
 
 // write writes the file. info are its further names and values.
 func (b *backup) write(to io.Writer, info ...string) error {
-	b.file = rdb.NewWriter(to, append(info, "ctime", strconv.FormatInt(now()/1000, 10))...)
+	users, err := b.dumper.from.usersToSave(b.ctx, b.report)
+	if err != nil {
+		return err
+	}
+	b.file = rdb.NewWriter(to, append(info, usersInfo, users, "ctime", strconv.FormatInt(now()/1000, 10))...)
 	libraries, err := b.dumper.from.libraries(b.ctx, func(head string) {
-		b.report.say("the nodes have different versions of the library %.100q; the first one is saved", head)
+		b.report.warn("the nodes have different versions of the library %.100q; the first one is saved", head)
 	})
 	if err == nil {
 		err = b.file.Libraries(rdb.Dump(libraries...))

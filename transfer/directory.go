@@ -11,7 +11,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/system"
@@ -43,16 +45,25 @@ func countBackups(dir string) (n int, err error) {
 	return n, err
 }
 
-// seriesOf returns the series that a file belongs to.
-func seriesOf(path string) (string, error) {
+// infoOf returns what a file says of itself.
+func infoOf(path string) (map[string]string, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer f.Close()
 	r := rdb.NewReader(bufio.NewReader(f), now)
 	_, _ = r.Next() // what it says of itself comes first
-	series, _, ok := strings.Cut(r.Info[seriesInfo], "/")
+	return r.Info, nil
+}
+
+// seriesOf returns the series that a file belongs to.
+func seriesOf(path string) (string, error) {
+	info, err := infoOf(path)
+	if err != nil {
+		return "", err
+	}
+	series, _, ok := strings.Cut(info[seriesInfo], "/")
 	if !ok {
 		return "", fmt.Errorf("%s is not a back-up of rldb", path)
 	}
@@ -134,25 +145,68 @@ func (b *backup) writeFiles(dir *os.File, series string, number int) (err error)
 	return err
 }
 
+// SeriesFile describes a back-up in a directory.
+type SeriesFile struct {
+	Began, Modified time.Time // Began is zero if the file does not tell
+	Size            int64
+}
+
+// SeriesFiles describes the back-ups that BackupTo has written to a directory, the first one first.
+func SeriesFiles(dir string) ([]SeriesFile, error) {
+	last, err := countBackups(dir)
+	if err != nil {
+		return nil, err
+	}
+	files := make([]SeriesFile, last)
+	for i := range files {
+		path := backupPath(dir, i+1, "rdb")
+		stat, err := os.Stat(path)
+		if err != nil {
+			return nil, err
+		}
+		files[i] = SeriesFile{Modified: stat.ModTime(), Size: stat.Size()}
+		info, _ := infoOf(path) // ReadSeries reports damage
+		if seconds, err := strconv.ParseInt(info["ctime"], 10, 33); err == nil {
+			files[i].Began = time.Unix(seconds, 0)
+		}
+	}
+	return files, nil
+}
+
 // Backups returns the keys of the last back-up in a directory. It checks all files first.
 func Backups(dir string) (_ Source, err error) {
 	last, err := countBackups(dir)
-	if err == nil && last == 0 {
-		err = fmt.Errorf("%s has no back-up: there is no file 000001.rdb", dir)
+	if err != nil {
+		return nil, err
 	}
-	var series string
-	if err == nil {
-		series, err = seriesOf(backupPath(dir, 1, "rdb"))
+	return keysOf(ReadSeries(dir, last))
+}
+
+// ReadSeries returns the contents of the back-up with the number last in a directory. It checks all files up to that one.
+func ReadSeries(dir string, last int) (*Contents, error) {
+	if last < 1 {
+		return nil, fmt.Errorf("%s has no back-up: there is no file 000001.rdb", dir)
 	}
-	for n := 1; n <= last && err == nil; n++ {
-		var info map[string]string
+	series, err := seriesOf(backupPath(dir, 1, "rdb"))
+	if err != nil {
+		return nil, err
+	}
+	c := &Contents{Keys: func(visit func(*rdb.Key) error) error { return readSeries(dir, last, visit) }}
+	for n := 1; n <= last; n++ {
 		path := backupPath(dir, n, "rdb")
-		info, err = readFile(path, ignore)
-		if err == nil && info[seriesInfo] != fmt.Sprint(series, "/", n) {
-			err = fmt.Errorf("%s does not follow the back-ups before it", path)
+		info, err := readFile(path, c.count)
+		if err != nil {
+			return nil, err
 		}
+		if info[seriesInfo] != fmt.Sprint(series, "/", n) {
+			return nil, fmt.Errorf("%s does not follow the back-ups before it", path)
+		}
+		c.Users = usersIn(info)
 	}
-	return func(visit func(*rdb.Key) error) error { return readSeries(dir, last, visit) }, err
+	if last > 1 { // a key may be in several files
+		c.Count = 0
+	}
+	return c, nil
 }
 
 // readSeries visits each key as the latest file has it. Each file has all libraries.

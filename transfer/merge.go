@@ -21,7 +21,23 @@ func Merge(ctx context.Context, to *Server, r *Report, from Source) error {
 	return m.merge()
 }
 
-// merger is the state of Merge.
+// Fill is Merge for a caller that expects the server to have some of the keys, so these are no findings. It also loads
+// the libraries that the server lacks.
+func Fill(ctx context.Context, to *Server, r *Report, from Source) error {
+	m := &merger{ctx: ctx, to: to, report: r, fills: true}
+	evicted := to.evictions(ctx)
+	if err := from(m.collect); err != nil {
+		return err
+	}
+	if err := m.merge(); err != nil {
+		return err
+	}
+	r.say("read %s; the target had %d of them, and has kept its values", r.totals(), m.existing)
+	(&loader{ctx: ctx, to: to, report: r}).reportEvictions(evicted)
+	return nil
+}
+
+// merger is the state of Merge and Fill.
 type merger struct {
 	ctx    context.Context
 	to     *Server
@@ -29,11 +45,43 @@ type merger struct {
 	dumper dumper
 	batch  []*rdb.Key
 	bytes  int
+
+	fills    bool
+	existing int // the keys that Fill has left as they were
+}
+
+// library loads a library at each node that has none of that name.
+func (m *merger) library(text []byte) error {
+	for _, addr := range m.to.nodes() {
+		err := m.to.retry(m.ctx, func() error { return m.to.client(addr, 0).FunctionLoad(m.ctx, string(text)).Err() })
+		switch {
+		case general(err):
+			return err
+		case err != nil && !hasCode(err, "ERR Library '"): // … already exists
+			m.report.fault(0, text[:min(len(text), 60)], "this library of functions was not taken: "+err.Error())
+			return nil
+		}
+	}
+	return nil
 }
 
 func (m *merger) collect(k *rdb.Key) error {
-	if k.Type == rdb.Library || gone(k) {
+	switch {
+	case k.Type == rdb.Library && m.fills:
+		return m.library(k.Items[0])
+	case k.Type == rdb.Library || gone(k):
 		return nil
+	case m.fills && k.Database >= databases:
+		m.report.fault(k.Database, k.Name, fmt.Sprintf("not taken: rldb has the databases 0 to %d", databases-1))
+		return nil
+	case m.fills && k.Type == rdb.Module:
+		m.report.fault(k.Database, k.Name, "not taken: "+k.Lost)
+		return nil
+	case m.fills:
+		m.report.count("read", len(k.Name)+k.Size())
+	}
+	if k.Lost != "" {
+		m.report.fault(k.Database, k.Name, "taken in part, if it was missing: "+k.Lost+", and now never expire")
 	}
 	m.batch = append(m.batch, k)
 	m.bytes += k.Size()
@@ -49,6 +97,10 @@ func (m *merger) merge() error {
 	m.batch, m.bytes = nil, 0
 	if err != nil {
 		return fmt.Errorf("cannot store keys: %w", err)
+	}
+	if m.fills {
+		m.existing += len(keys)
+		return nil
 	}
 	names := make([]listed, len(keys))
 	for i, k := range keys {

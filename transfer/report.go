@@ -14,6 +14,10 @@ type Report struct {
 	Findings, Progress io.Writer
 	// Faults is the number of findings.
 	Faults int64
+	// Counted, unless it is nil, gets the number of keys after each one, in place of the lines that Progress would get.
+	Counted func(keys int64)
+	// Warn, unless it is nil, gets the warnings that Progress would get.
+	Warn func(text string)
 
 	keys, bytes int64
 	began, told time.Time
@@ -31,6 +35,18 @@ func (r *Report) say(format string, args ...any) {
 	r.told = time.Now()
 	fmt.Fprintf(r.Progress, format+"\n", args...)
 }
+
+// warn reports something that the operator should know, but that is no finding.
+func (r *Report) warn(format string, args ...any) {
+	if r.Warn == nil {
+		r.say(format, args...)
+		return
+	}
+	r.Warn(fmt.Sprintf(format, args...))
+}
+
+// Keys returns the number of keys that were handled.
+func (r *Report) Keys() int64 { return r.keys }
 
 func (r *Report) due() bool { return time.Since(r.told) >= progressEvery }
 
@@ -51,7 +67,9 @@ func (r *Report) Finding(text string) {
 func (r *Report) count(verb string, size int) {
 	r.keys++
 	r.bytes += int64(size)
-	if r.due() {
+	if r.Counted != nil {
+		r.Counted(r.keys)
+	} else if r.due() {
 		r.say("%s %s", verb, r.totals())
 	}
 }

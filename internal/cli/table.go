@@ -42,6 +42,8 @@ func subcommands() []subcommand {
 
 		{name: "import", summary: "copy the keys of Redis", help: importHelp + transferHelp, run: named("import", move)},
 		{name: "backup", summary: "save the keys of a node or a cluster", help: backupHelp + transferHelp, run: named("backup", move)},
+		{name: "backup list", summary: "list the back-ups in a place", help: backupListHelp, run: inspect("list")},
+		{name: "backup verify", summary: "check that a back-up is intact", help: backupVerifyHelp, run: inspect("verify")},
 		{name: "restore", summary: "load a back-up", help: restoreHelp + transferHelp, run: named("restore", move)},
 
 		{name: "completion", summary: "print a shell's completion script", help: completionHelp, words: "bash zsh fish", run: completion},

@@ -14,10 +14,14 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/rldb/rldb/conf"
+	"github.com/rldb/rldb/internal/backups"
+	"github.com/rldb/rldb/internal/objects"
+	"github.com/rldb/rldb/internal/progress"
 	"github.com/rldb/rldb/transfer"
 )
 
@@ -34,42 +38,24 @@ Copies the keys of Redis into a running node or its cluster. SOURCE is one of:
   --compare   change nothing, and list the keys that differ
 `
 
-const backupHelp = `Usage: rldb backup DIR|- [--from URL | --dir DATADIR]
-
-Saves the keys of a running node or its cluster. The first back-up in a directory
-has all keys, and each later one what has changed. - writes an RDB file with all
-keys to standard output.
-
-  --dir DATADIR  read the data directory of a stopped node instead, and change
-                 nothing in it. DIR must have no back-ups yet. The directory of a
-                 member has only its slots, and may lack recent writes.
-  --default-database N
-                 with --dir: that node's setting, so that the back-up numbers the
-                 databases as its clients did
-`
-
-const restoreHelp = `Usage: rldb restore DIR|FILE|- [--to URL] [--merge]
-
-Loads the last back-up in a directory, or one that was written to standard output,
-into a running node or its cluster of any size.
-
-  --merge     allow that rldb has keys; those with the same names are replaced
-`
-
 const transferHelp = `
 URL is redis://[USER:PASSWORD@]HOST:PORT, rediss://… for TLS, or unix://PATH. The
 default is redis://127.0.0.1:6379. A password may also be in RLDB_REQUIREPASS,
-and that of Redis in REDISCLI_AUTH. For TLS: --cacert FILE, --cert FILE, --key FILE.
+and that of Redis in REDISCLI_AUTH. For TLS:
+
+  --cacert FILE  the authorities that sign the certificates of the servers
+  --cert FILE    the certificate of this client
+  --key FILE     its private key
 
 Exit status: 0 if all is well, 1 if keys were not taken, are damaged or differ,
 2 after a failure.
 `
 
-// mover is "rldb import", "rldb backup" or "rldb restore".
+// mover is "rldb import", "rldb restore", or "rldb backup" with its subcommands.
 type mover struct {
 	ctx             context.Context
 	env             []string
-	stdout          io.Writer
+	stdout, stderr  io.Writer
 	report          *transfer.Report
 	rldb            *transfer.Server
 	place, node     string // the argument, and the URL of rldb
@@ -77,16 +63,32 @@ type mover struct {
 	defaultDatabase uint   // the setting of that node
 	merge, compare  bool
 	ca, cert, key   string
+	given           map[string]bool // the names of the flags that were passed
+
+	storage objects.S3Options
+	catalog backups.Catalog // the back-ups of the argument; nil if that is a file or a pipe
+	id      string          // chooses one of them
+	at      time.Time       // the same
+	all     bool            // the same
+	json    bool
+	match   string
+	missing bool
+	users   string
+
+	bar *progress.Bar // nil unless standard error is a terminal
 }
 
-// movers are these commands by their names.
+// movers are these commands by their names. Those without a nodeFlag need no node.
 var movers = map[string]struct {
 	help, nodeFlag string
 	run            func(*mover) error
 }{
-	"import":  {importHelp, "to", (*mover).importKeys},
-	"backup":  {backupHelp, "from", (*mover).backUp},
-	"restore": {restoreHelp, "to", (*mover).restore},
+	"import":  {importHelp + transferHelp, "to", (*mover).importKeys},
+	"backup":  {backupHelp + transferHelp, "from", (*mover).backUp},
+	"restore": {restoreHelp + transferHelp, "to", (*mover).restore},
+
+	"backup list":   {backupListHelp, "", (*mover).listBackups},
+	"backup verify": {backupVerifyHelp, "", (*mover).verifyBackups},
 }
 
 // move runs the one that the first argument names.
@@ -95,14 +97,15 @@ func move(src conf.Sources, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
-	m := &mover{ctx: ctx, env: src.Environ, stdout: stdout, report: transfer.NewReport(stdout, stderr)}
+	m := &mover{ctx: ctx, env: src.Environ, stdout: stdout, stderr: stderr, report: transfer.NewReport(stdout, stderr)}
 	err := m.parse(name, src.Args[1:])
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, movers[name].help, transferHelp)
+		fmt.Fprint(stdout, movers[name].help)
 		return 0
 	}
 	if err == nil {
 		err = m.run(name)
+		m.bar.Close()
 	}
 	switch {
 	case err != nil && ctx.Err() != nil && !errors.Is(err, transfer.ErrWritten):
@@ -119,8 +122,19 @@ func move(src conf.Sources, stdout, stderr io.Writer) int {
 }
 
 func (m *mover) run(name string) (err error) {
-	if m.dataDir != "" {
+	if name != "import" {
+		if err := m.openCatalog(); err != nil {
+			return err
+		}
+	}
+	if place, is := m.catalog.(*backups.Place); is {
+		defer place.Close()
+	}
+	switch {
+	case m.dataDir != "":
 		return m.backUpStopped()
+	case movers[name].nodeFlag == "":
+		return movers[name].run(m)
 	}
 	m.rldb, err = m.connect(m.node)
 	if err != nil {
@@ -130,22 +144,43 @@ func (m *mover) run(name string) (err error) {
 	return movers[name].run(m)
 }
 
-func (m *mover) parse(name string, args []string) error {
+// flags returns the flags of a command.
+func (m *mover) flags(name string) *flag.FlagSet {
 	fs := flag.NewFlagSet(name, flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&m.node, movers[name].nodeFlag, "redis://127.0.0.1:6379", "")
-	fs.StringVar(&m.ca, "cacert", "", "")
-	fs.StringVar(&m.cert, "cert", "", "")
-	fs.StringVar(&m.key, "key", "", "")
-	if name == "backup" {
+	if nodeFlag := movers[name].nodeFlag; nodeFlag != "" {
+		fs.StringVar(&m.node, nodeFlag, "redis://127.0.0.1:6379", "")
+		fs.StringVar(&m.ca, "cacert", "", "")
+		fs.StringVar(&m.cert, "cert", "", "")
+		fs.StringVar(&m.key, "key", "", "")
+	}
+	if name != "import" {
+		m.storageFlags(fs)
+	}
+	switch name {
+	case "import":
+		fs.BoolVar(&m.merge, "merge", false, "")
+		fs.BoolVar(&m.compare, "compare", false, "")
+	case "backup":
 		fs.StringVar(&m.dataDir, "dir", "", "")
 		fs.UintVar(&m.defaultDatabase, "default-database", 0, "")
-	} else {
+	case "backup list":
+		fs.BoolVar(&m.json, "json", false, "")
+	case "backup verify":
+		m.choiceFlags(fs)
+		fs.BoolVar(&m.all, "all", false, "")
+	case "restore":
+		m.choiceFlags(fs)
 		fs.BoolVar(&m.merge, "merge", false, "")
+		fs.BoolVar(&m.missing, "missing", false, "")
+		fs.StringVar(&m.match, "match", "", "")
+		fs.StringVar(&m.users, "users", "add", "")
 	}
-	if name == "import" {
-		fs.BoolVar(&m.compare, "compare", false, "")
-	}
+	return fs
+}
+
+func (m *mover) parse(name string, args []string) error {
+	fs := m.flags(name)
 	var places []string
 	for {
 		if err := fs.Parse(args); err != nil {
@@ -162,7 +197,16 @@ func (m *mover) parse(name string, args []string) error {
 	m.place = places[0]
 	given := map[string]bool{}
 	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	m.given = given
 	switch {
+	case given["at"] && given["id"], m.all && (given["at"] || given["id"]):
+		return errors.New("--at, --id and --all each choose the back-up: pass only one")
+	case given["id"] && m.id == "":
+		return errors.New("--id is empty")
+	case m.merge && m.missing:
+		return errors.New("--merge replaces the keys that exist, and --missing keeps them: pass only one")
+	case given["users"] && m.users != "add" && m.users != "replace" && m.users != "none":
+		return errors.New("--users must be add, replace or none")
 	case given["dir"] && given["from"]:
 		return errors.New("--from names a running node, and --dir the directory of a stopped one: pass only one")
 	case given["default-database"] && !given["dir"]:
@@ -196,18 +240,19 @@ func looksRemote(place string) bool {
 	return errors.Is(err, os.ErrNotExist) && hostPrefix.MatchString(place) && !timeOfDay.MatchString(place)
 }
 
-// checkPlace refuses an argument that names remote storage, because it would be taken for a local path. The error does not
-// quote it, because it may have a password.
+// checkPlace refuses an argument that names remote storage of an unknown kind, because it would be taken for a local path.
+// The error does not quote it, because it may have a password.
 func checkPlace(name, place string) error {
-	if !looksRemote(place) || name == "import" && redisURL.MatchString(place) {
+	if !looksRemote(place) || name == "import" && redisURL.MatchString(place) || name != "import" && objects.IsURL(place) {
 		return nil
 	}
 	advice := map[string]string{
 		"import":  "it reads only local files, and a Redis at redis://, rediss:// or unix://. Download the file, or pipe it into rldb import -",
-		"backup":  "it writes only to a local directory. Upload that afterwards, or pipe rldb backup - into the upload. The node is named with --from",
-		"restore": "it reads only local files. Download them, or pipe a file into rldb restore -. The node is named with --to",
+		"backup":  "it writes only to s3://, file:// or a local directory. For other storage, pipe rldb backup - into the upload. The node is named with --from",
+		"restore": "it reads only s3://, file:// and local files. From other storage, pipe a file into rldb restore -. The node is named with --to",
 	}
-	return fmt.Errorf("the argument looks like a URL or an address, but %s. For a local path of that name, begin with ./", advice[name])
+	return fmt.Errorf("the argument looks like a URL or an address, but %s. For a local path of that name, begin with ./",
+		cmp.Or(advice[name], "it reads only s3://, file:// and local directories"))
 }
 
 // options returns those for a URL. variable names the password in the environment.
@@ -225,11 +270,7 @@ func (m *mover) options(address, variable string) (*redis.Options, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bad URL: %w", err)
 	}
-	for _, pair := range m.env {
-		if password, is := strings.CutPrefix(pair, variable+"="); is {
-			o.Password = cmp.Or(o.Password, password)
-		}
-	}
+	o.Password = cmp.Or(o.Password, m.variable(variable))
 	if o.TLSConfig != nil {
 		err = m.secure(o.TLSConfig)
 	}
@@ -266,21 +307,37 @@ func (m *mover) connect(address string) (*transfer.Server, error) {
 
 // checkTarget returns an error if keys would be mixed with others by mistake.
 func (m *mover) checkTarget() error {
-	if m.merge || m.compare {
+	switch {
+	case m.merge || m.missing || m.compare:
 		return nil
+	case m.given["match"]:
+		return m.rldb.MustLack(m.ctx, m.match)
 	}
 	return m.rldb.MustBeEmpty(m.ctx)
 }
 
-// take loads or compares a source, unless there is an error.
-func (m *mover) take(from transfer.Source, err error) error {
+// showProgress shows a bar in place of the lines of progress, if standard error is a terminal. total is the number of
+// keys, or 0 if that is unknown.
+func (m *mover) showProgress(label string, total int64) {
+	m.bar = progress.Start(m.stderr, label, "keys")
+	if m.bar == nil {
+		return
+	}
+	m.report.Findings, m.report.Progress = m.bar.Above(m.report.Findings), m.bar.Above(m.report.Progress)
+	m.report.Counted = func(keys int64) { m.bar.Set(keys, total) }
+}
+
+// take loads or compares checked contents, unless there is an error.
+func (m *mover) take(from *transfer.Contents, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case m.compare:
-		return transfer.Compare(m.ctx, from, m.rldb, m.report)
+		m.showProgress("comparing", from.Count)
+		return transfer.Compare(m.ctx, from.Keys, m.rldb, m.report)
 	}
-	return transfer.Load(m.ctx, m.rldb, m.report, from)
+	m.showProgress("copying", from.Count)
+	return transfer.Load(m.ctx, m.rldb, m.report, from.Keys)
 }
 
 func (m *mover) importKeys() error {
@@ -288,11 +345,11 @@ func (m *mover) importKeys() error {
 	case err != nil:
 		return err
 	case m.place == "-":
-		return m.take(transfer.Pipe(os.Stdin))
+		return m.take(transfer.ReadPipe(os.Stdin))
 	case redisURL.MatchString(m.place):
 		from, err := m.options(m.place, "REDISCLI_AUTH")
 		if err != nil || m.compare {
-			return m.take(transfer.Redis(m.ctx, from), err)
+			return m.take(&transfer.Contents{Keys: transfer.Redis(m.ctx, from)}, err)
 		}
 		return transfer.Follow(m.ctx, from, m.rldb, m.report, m.merge)
 	}
@@ -305,29 +362,10 @@ func (m *mover) importKeys() error {
 	}
 	transfer.CheckWholeLog(m.place, m.report)
 	if files == nil {
-		return m.take(transfer.File(m.place))
+		return m.take(transfer.ReadFile(m.place))
 	}
 	return withScratchNode(m.ctx, func(scratch *transfer.Server) error {
-		return m.take(transfer.Log(m.ctx, files, scratch, m.report))
+		keys, err := transfer.Log(m.ctx, files, scratch, m.report)
+		return m.take(&transfer.Contents{Keys: keys}, err)
 	})
-}
-
-func (m *mover) backUp() error {
-	if m.place == "-" {
-		return transfer.Backup(m.ctx, m.rldb, m.stdout, m.report)
-	}
-	return transfer.BackupTo(m.ctx, m.rldb, m.place, m.report)
-}
-
-func (m *mover) restore() error {
-	if err := m.checkTarget(); err != nil {
-		return err
-	}
-	if m.place == "-" {
-		return m.take(transfer.Pipe(os.Stdin))
-	}
-	if stat, err := os.Stat(m.place); err != nil || !stat.IsDir() {
-		return m.take(transfer.File(m.place))
-	}
-	return m.take(transfer.Backups(m.place))
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/rldb/rldb/engine"
 	"github.com/rldb/rldb/engine/bitcask"
 	"github.com/rldb/rldb/engine/lsm"
+	"github.com/rldb/rldb/internal/backups"
 	"github.com/rldb/rldb/internal/dump"
 	"github.com/rldb/rldb/rdb"
 	"github.com/rldb/rldb/system"
@@ -34,7 +36,7 @@ type stoppedNode struct {
 func (m *mover) backUpStopped() error {
 	if m.place == "-" { // standard output has the file
 		m.report.Findings = m.report.Progress
-	} else if isWithin(m.place, m.dataDir) {
+	} else if !strings.HasPrefix(m.place, "s3://") && isWithin(strings.TrimPrefix(m.place, "file://"), m.dataDir) {
 		return fmt.Errorf("the back-up must be outside of %s, which it does not change", m.dataDir)
 	}
 	n := stoppedNode{m.dataDir, m.report, uint8(m.defaultDatabase)}
@@ -46,6 +48,10 @@ func (m *mover) backUpStopped() error {
 			n.fault("an fsync of the node has failed, so %s may lack acknowledged writes", n.dir)
 		}
 		n.reportSetAside()
+		m.showProgress("saving", 0)
+		if place, is := m.catalog.(*backups.Place); is {
+			return m.add(place, backups.Stopped, func(to io.Writer) error { return transfer.Save(m.ctx, keys, to, m.report) })
+		}
 		if m.place == "-" {
 			return transfer.Save(m.ctx, keys, m.stdout, m.report)
 		}

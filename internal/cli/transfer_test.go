@@ -28,13 +28,19 @@ func TestRemotePlacesAreRefused(t *testing.T) {
 	}
 	ln.Close() // so a connection to the node would give another error
 	for name, mover := range movers {
-		places := []string{"s3://b/x", "S3:/b/x", "gs://b", "https://ann:s3cret@127.0.0.1/x", "file:///x", "ann@db1:/backups"}
-		if name != "import" {
+		places := []string{"S3:/b/x", "gs://b", "https://ann:s3cret@127.0.0.1/x", "ann@db1:/backups"}
+		if name == "import" {
+			places = append(places, "s3://b/x", "file:///x")
+		} else {
 			places = append(places, "redis://:s3cret@"+ln.Addr().String())
 		}
 		for _, place := range places {
 			var out strings.Builder
-			code := move(conf.Sources{Args: []string{name, place, "--" + mover.nodeFlag, ln.Addr().String()}}, io.Discard, &out)
+			args := []string{name, place}
+			if mover.nodeFlag != "" {
+				args = append(args, "--"+mover.nodeFlag, ln.Addr().String())
+			}
+			code := move(conf.Sources{Args: args}, io.Discard, &out)
 			if code != 2 || !strings.Contains(out.String(), "looks like a URL") || strings.Contains(out.String(), "s3cret") {
 				t.Errorf("rldb %s %s ends with %d: %s", name, place, code, &out)
 			}
