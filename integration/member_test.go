@@ -25,7 +25,7 @@ func checkChanged(t *testing.T, n *clusterNode, members int) {
 
 // startFilled starts a cluster of three with 200 keys, and one more node that is a cluster of its own.
 func startFilled(t *testing.T) (c *testCluster, fresh *clusterNode) {
-	o := clusterOptions{flags: []string{"--forward", "yes"}}
+	o := clusterOptions{longTimeout: true, flags: []string{"--forward", "yes"}}
 	fresh = newClusterNode(t, "fresh", o)
 	fresh.start()
 	c = startCluster(t, 3, o)
@@ -52,7 +52,7 @@ func TestMemberAddAndRemove(t *testing.T) {
 			n.mustDo("CONFIG", "SET", "rebalance-rate", rate)
 		}
 	}
-	setRate("8kb")
+	setRate("4kb")
 	must(t, runRldb(t, memberLine("add --wait 1ms", fresh, a), 1, "not complete"))
 	waitRldb(t, "status "+a.addr(), 1, `Change: \[[#-]+\] +[1-9]\d?% \d+ of \d+ slots`, "the members are changing")
 	setRate("32mb")
@@ -61,7 +61,7 @@ func TestMemberAddAndRemove(t *testing.T) {
 
 	must(t, runRldb(t, memberLine("remove "+a.id()[:8], a), 0, "The cluster has 3 members"))
 	waitRldb(t, "status "+fresh.addr(), 0, "3 of 3 members up, 200 keys")
-	must(t, runRldb(t, "status "+a.addr(), 3, "it is in no cluster"))
+	waitRldb(t, "status "+a.addr(), 3, "it is in no cluster")
 }
 
 // TestMemberReplaceAndRecover runs only in the long form.

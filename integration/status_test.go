@@ -104,7 +104,7 @@ func waitRldb(t *testing.T, line string, code int, patterns ...string) {
 // TestStatusOfCluster also covers "rldb top", to save a cluster.
 func TestStatusOfCluster(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 3, clusterOptions{flags: []string{"--forward", "all", "--zone", "east"}})
+	c := startCluster(t, 3, clusterOptions{longTimeout: !soak(), flags: []string{"--forward", "all", "--zone", "east"}})
 	a, b, last := c.nodes[0], c.nodes[1], c.nodes[2]
 	for i := range 30 {
 		a.doUntilOK("SET", fmt.Sprint("key", i), "v")
@@ -150,7 +150,10 @@ func checkHotAndSlow(t *testing.T, c *testCluster) {
 	c.nodes[2].mustDo("CONFIG", "SET", "slowlog-log-slower-than", "0")
 	c.nodes[2].mustDo("ECHO", "slow\r")
 	c.nodes[2].mustDo("CONFIG", "SET", "slowlog-log-slower-than", "-1")
-	waitRldb(t, "top --sample 200ms --count 100 "+c.nodes[0].addr(), 0,
+	// The rights are those in docs/status.md.
+	c.nodes[0].doUntilOK(strings.Fields("ACL SETUSER top on >pass +info +cluster|nodes +cluster|ring +cluster|rebalance " +
+		"+command +monitor +slowlog|get +scan +select +type +memory|usage %R~*")...)
+	waitRldb(t, "top --sample 200ms --count 100 "+c.nodes[0].addr()+" --masteruser top --masterauth pass", 0, " hash ",
 		`KEY\n\S+ +0 +\{k\}hot\n\S+ +0 +\{k\}warm\n\n`, c.nodes[2].addr()+`.* ECHO "slow\\x0d"`)
 	close(stop)
 	<-stopped

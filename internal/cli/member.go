@@ -183,7 +183,7 @@ func (c *change) add(node *overview.Member, merge bool) error {
 func (c *change) confirmRemoval(m *overview.Member, added int) error {
 	var risks []string
 	if m.Health == overview.Down {
-		risks = append(risks, m.Address+" is down, and is given up for good. Writes that only members which are down have are lost.")
+		risks = append(risks, m.Address+" is down, and is given up for good. Writes that no running member has are lost.")
 	}
 	left := added
 	for _, other := range c.state.Members {

@@ -157,7 +157,8 @@ func (c *change) await(begin func() error, pending func() (string, error)) error
 		case time.Since(lastGood) > troubleTime && result == nil:
 			return fmt.Errorf("the change is not complete, and for %v: %w", troubleTime, err)
 		}
-		if c.limit > 0 && time.Since(began) > c.limit {
+		hasBegun := result == nil || c.state.Change != nil // else the command may not even have been sent
+		if c.limit > 0 && time.Since(began) > c.limit && hasBegun {
 			return fmt.Errorf("the change is not complete after %v; it goes on, and rldb status shows it", c.limit)
 		}
 	}
