@@ -104,7 +104,9 @@ func waitRldb(t *testing.T, line string, code int, patterns ...string) {
 // TestStatusOfCluster also covers "rldb top", to save a cluster.
 func TestStatusOfCluster(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 3, clusterOptions{longTimeout: !soak(), flags: []string{"--forward", "all", "--zone", "east"}})
+	// On a busy machine the slow logs would fill up, and hide the entry that the test looks for.
+	flags := []string{"--forward", "all", "--zone", "east", "--slowlog-log-slower-than", "-1"}
+	c := startCluster(t, 3, clusterOptions{longTimeout: !soak(), flags: flags})
 	a, b, last := c.nodes[0], c.nodes[1], c.nodes[2]
 	for i := range 30 {
 		a.doUntilOK("SET", fmt.Sprint("key", i), "v")
