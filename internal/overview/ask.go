@@ -63,14 +63,11 @@ func (c *Client) askOn(ctx context.Context, addr string, conn *redis.Client) *an
 	return &answer{addr: addr, err: err}
 }
 
-// read sends the commands, in one round trip to a member of this version.
+// read sends the commands, but none that the node is known to lack, because error replies may raise alerts.
 func (a *answer) read(ctx context.Context, conn *redis.Client, o *Options) error {
 	p := conn.Pipeline()
 	// Not the section keyspace, because with "forward all" it asks all members.
 	info := p.Info(ctx, "server", "clients", "memory", "persistence", "stats", "commandstats", "cluster")
-	nodes := p.ClusterNodes(ctx)
-	ring := p.Do(ctx, "CLUSTER", "RING")
-	change := p.Do(ctx, "CLUSTER", "REBALANCE", "STATUS")
 	var slow, extra *redis.Cmd
 	if o.Slow > 0 {
 		slow = p.Do(ctx, "SLOWLOG", "GET", o.Slow)
@@ -94,20 +91,26 @@ func (a *answer) read(ctx context.Context, conn *redis.Client, o *Options) error
 			a.extra = extra.Err()
 		}
 	}
-	if err := a.readView(nodes, ring, change); err != nil {
+	if err := a.readView(ctx, conn); err != nil {
 		return err
 	}
 	return a.readKeys(ctx, conn)
 }
 
-func (a *answer) readView(nodes *redis.StringCmd, ring, change *redis.Cmd) (err error) {
+func (a *answer) readView(ctx context.Context, conn *redis.Client) error {
 	if a.standalone() {
 		a.self = a.info["run_id"]
 		a.members = []Member{{ID: a.self, Address: a.addr, Health: Up}}
 		return nil
 	}
-	if nodes.Err() != nil {
-		return nodes.Err()
+	p := conn.Pipeline()
+	nodes, ring := p.ClusterNodes(ctx), new(redis.Cmd)
+	if a.info["rldb_my_keys"] != "" { // version 0.2.0 has neither
+		ring = p.Do(ctx, "CLUSTER", "RING")
+	}
+	change := p.Do(ctx, "CLUSTER", "REBALANCE", "STATUS")
+	if _, err := p.Exec(ctx); err != nil && (!isReply(err) || nodes.Err() != nil) {
+		return err
 	}
 	a.self, a.members, a.ranges = parseNodes(nodes.Val())
 	if a.self == "" {

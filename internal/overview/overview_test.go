@@ -22,6 +22,7 @@ type fakeNode struct {
 	mu      sync.Mutex
 	replies map[string]string // by the beginning of the command; nil: it hangs
 	conns   []net.Conn
+	unknown []string // the commands that it has refused
 }
 
 func bulk(s string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(s), s) }
@@ -77,6 +78,7 @@ func (n *fakeNode) replyTo(command string) string {
 			return reply
 		}
 	}
+	n.unknown = append(n.unknown, command)
 	return "-ERR unknown command\r\n"
 }
 
@@ -187,6 +189,20 @@ func TestOlderMember(t *testing.T) {
 	state, members := gather(t, newClient(t, all[0].addr, time.Minute))
 	if m := members["a"]; m.Ready != nil || m.SafeToStop != nil || m.Memory != nil || *m.Keys != 7 || *state.Keys != 27 {
 		t.Errorf("the member is %+v, and the cluster has %d keys", m, *state.Keys)
+	}
+}
+
+// TestNoFailingCommands: a watcher must not add to the error replies that operators have alerts on.
+func TestNoFailingCommands(t *testing.T) {
+	for lacks, changes := range map[string]fields{"cluster": {"cluster_enabled": "0"}, "cluster ring": {"rldb_my_keys": ""}} {
+		n := startFake(t, "a")
+		n.show([]*fakeNode{n}, nil, changes)
+		gather(t, newClient(t, n.addr, time.Minute))
+		n.mu.Lock()
+		if refused := strings.Join(n.unknown, ","); strings.Contains(refused, lacks) {
+			t.Errorf("a node without %q gets %s", lacks, refused)
+		}
+		n.mu.Unlock()
 	}
 }
 
