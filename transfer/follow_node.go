@@ -123,7 +123,6 @@ func (f *nodeFollower) follow(ctx context.Context) error {
 
 // finish copies all that the source has now, and checks that nothing changes any more.
 func (f *nodeFollower) finish() error {
-	quiet := time.After(quietTime)
 	if err := f.flush(); err != nil { // of a round that was interrupted
 		return err
 	}
@@ -142,7 +141,7 @@ func (f *nodeFollower) finish() error {
 	if _, err := f.round(f.ctx); err != nil {
 		return err
 	}
-	<-quiet
+	<-time.After(quietTime)
 	changes, err := f.round(f.ctx)
 	if err != nil {
 		return err
