@@ -34,7 +34,7 @@ next:
 // runClusterStart starts "rldb cluster start".
 func runClusterStart(t *testing.T, args ...string) *process {
 	t.Helper()
-	cmd := exec.Command(nodeBinary(t, false), append([]string{"cluster", "start"}, args...)...)
+	cmd := exec.Command(nodeBinary(t, true), append([]string{"cluster", "start"}, args...)...)
 	cmd.Dir, cmd.Env = t.TempDir(), childEnv()
 	return startProcess(t, "rldb cluster start", "", cmd)
 }
