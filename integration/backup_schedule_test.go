@@ -65,8 +65,12 @@ func TestRestoreAfterFlushAll(t *testing.T) {
 	t.Parallel()
 	server := s3test.Start(t)
 	var requests atomic.Int64
+	var paused sync.Mutex // the storage waits while the test holds it
 	server.Inject(func(w http.ResponseWriter, r *http.Request, storage http.Handler) {
-		switch requests.Add(1) % 20 {
+		paused.Lock()
+		n := requests.Add(1)
+		paused.Unlock()
+		switch n % 20 {
 		case 7:
 			w.WriteHeader(http.StatusInternalServerError)
 		case 17:
@@ -80,14 +84,23 @@ func TestRestoreAfterFlushAll(t *testing.T) {
 		"--forward", "all", "--backup-to", backupPlace, "--backup-interval", "1", "--backup-keep", "2",
 	}, storage...)})
 	first := c.nodes[0]
-	sendAll(t, mustDial(t, first.addr()), sampleData(300))
+	slow := func(command string) bool {
+		return strings.Contains(command, " small") || strings.Contains(command, " large")
+	}
+	sendAll(t, mustDial(t, first.addr()), slices.DeleteFunc(sampleData(300), slow))
 	first.mustDo("FUNCTION", "LOAD", sampleLibrary)
 	first.mustDo("ACL", "SETUSER", "shop", "on", ">hush", "~shop:*", "+get")
+	written := time.Now()
 	want := content(t, first.addr())
-	awaitBackups(t, storage, 1, time.Now())
+	awaitBackups(t, storage, 1, written)
 
-	mistake := time.Now()
-	sendAll(t, mustDial(t, first.addr()), []string{"FLUSHALL", "FUNCTION FLUSH", "ACL DELUSER shop"})
+	mistake := func() time.Time {
+		paused.Lock() // on a slow machine, several back-ups could pass before the commands take effect
+		defer paused.Unlock()
+		before := time.Now()
+		sendAll(t, mustDial(t, first.addr()), []string{"FLUSHALL", "FUNCTION FLUSH", "ACL DELUSER shop"})
+		return before
+	}()
 	all := awaitBackups(t, storage, 3, time.Now())
 	if last := all[len(all)-1]; last.Keys != 0 {
 		t.Fatalf("the back-up after FLUSHALL has %d keys", last.Keys)
@@ -95,7 +108,7 @@ func TestRestoreAfterFlushAll(t *testing.T) {
 	t.Log(mustMove(t, 0, append([]string{"restore", backupPlace, "--at", mistake.Format(time.RFC3339Nano), "--to", first.addr()}, storage...)...))
 	mustBeEqual(t, content(t, c.nodes[1].addr()), want)
 	says(t, c.nodes[2].connectTo(0), ":42$", "FCALL", "answer", "0")
-	says(t, c.nodes[2].connectTo(0), "OK", "AUTH", "shop", "hush")
+	says(t, c.nodes[2].connectTo(0), "+OK", "AUTH", "shop", "hush")
 
 	for _, n := range c.nodes {
 		eventually(t, time.Minute, n.name+" knows of a recent back-up", func() error {

@@ -36,8 +36,8 @@ func (s *Server) MustLack(ctx context.Context, pattern string) error {
 			if !x.exists {
 				return nil
 			}
-			return fmt.Errorf("%s has keys that match, such as %.100q in database %d: pass --merge to replace those with the same names",
-				s.options.Addr, x.name, x.database)
+			return fmt.Errorf("%s %w that match, such as %.100q in database %d: pass --merge to replace those with the same names",
+				s.options.Addr, ErrHasKeys, x.name, x.database)
 		})
 	})
 }

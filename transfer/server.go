@@ -367,11 +367,14 @@ func (s *Server) everywhere(ctx context.Context, database int, args ...any) (rep
 	return replies, err
 }
 
+// ErrHasKeys is wrapped by the errors of MustBeEmpty and MustLack that are about keys.
+var ErrHasKeys = errors.New("has keys")
+
 // MustBeEmpty returns an error if the server has keys.
 func (s *Server) MustBeEmpty(ctx context.Context) error {
 	replies, err := s.everywhere(ctx, 0, "INFO", "keyspace")
 	if slices.ContainsFunc(replies, func(r any) bool { return strings.Contains(fmt.Sprint(r), ":keys=") }) {
-		return fmt.Errorf("%s has keys: empty it first, or pass --merge to replace those with the same names", s.options.Addr)
+		return fmt.Errorf("%s %w: empty it first, or pass --merge to replace those with the same names", s.options.Addr, ErrHasKeys)
 	}
 	return err
 }

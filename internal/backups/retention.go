@@ -6,39 +6,60 @@ import (
 	"time"
 )
 
-// expired returns the back-ups that retention deletes after newest was made. all are in the order of their IDs.
-//
-// The last keep scheduled back-ups without damage stay. So does the last one with more than twice as many keys as each of
-// those, unless an earlier one has twice as many again. Otherwise the back-ups after a FLUSHALL would displace all
-// before it.
-func expired(all []Backup, newest string, keep int) (old []Backup, spared *Backup) {
-	if !slices.ContainsFunc(all, func(b Backup) bool { return b.ID == newest && b.Damage == "" }) {
+// expired returns the back-ups that retention deletes after newest was made, the latest first. all are in the order of
+// their IDs. The last keep scheduled back-ups without damage stay, and so do those of beforeLoss. spared are those that
+// stay only for that reason.
+func expired(all []Backup, newest string, keep int) (old []Backup, spared []string) {
+	var own, intact []Backup // the latest first
+	for _, b := range slices.Backward(all) {
+		if b.Kind != Scheduled || b.ID > newest {
+			continue
+		}
+		own = append(own, b)
+		if b.Damage == "" {
+			intact = append(intact, b)
+		}
+	}
+	if len(intact) < keep || intact[0].ID != newest {
 		return nil, nil
 	}
-	var mostKept int64
-	for _, b := range slices.Backward(all) {
+	precious := beforeLoss(intact)
+	for _, b := range own {
 		switch {
-		case b.Kind != Scheduled || b.ID > newest:
-		case keep <= 0:
+		case b.ID >= intact[keep-1].ID:
+		case slices.Contains(precious, b.ID):
+			spared = append(spared, b.ID)
+		default:
 			old = append(old, b)
-		case b.Damage == "":
-			keep--
-			mostKept = max(mostKept, b.Keys)
 		}
 	}
-	for _, b := range old {
-		if b.Damage == "" && b.Keys > 2*mostKept && (spared == nil || b.Keys > 2*spared.Keys) {
-			spared = &b
+	return old, spared
+}
+
+// beforeLoss returns the IDs of the last two back-ups before a loss of keys, so that the back-ups after a FLUSHALL do not
+// displace all before it. One is not enough, because it may have run during the loss. A loss follows a back-up that has
+// more than twice as many keys as each later one. Of several losses the first counts, which is the largest. intact has
+// the latest back-up first.
+func beforeLoss(intact []Backup) (ids []string) {
+	most := intact[0].Keys
+	for i, b := range intact {
+		if b.Keys > 2*most {
+			ids = []string{b.ID}
+			if i+1 < len(intact) {
+				ids = append(ids, intact[i+1].ID)
+			}
 		}
+		most = max(most, b.Keys)
 	}
-	return slices.DeleteFunc(old, func(b Backup) bool { return spared != nil && b.ID == spared.ID }), spared
+	return ids
 }
 
 // abandonedAfter is the time without a write after which the objects of an incomplete back-up are deleted.
 const abandonedAfter = 24 * time.Hour
 
-// prune deletes the back-ups that have expired after newest was made, and the remains of interrupted ones.
-func (p *Place) prune(ctx context.Context, newest string, keep int) (deleted int, spared *Backup, _ error) {
+// prune deletes the back-ups that have expired after newest was made, and the remains of interrupted ones. keep is
+// at least 1.
+func (p *Place) prune(ctx context.Context, newest string, keep int) (deleted int, spared []string, _ error) {
 	groups, err := p.groups(ctx, "")
 	if err != nil {
 		return 0, nil, err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -180,8 +181,8 @@ func (s *Schedule) backUp(ctx context.Context, p *Place, id string) error {
 	if deleted > 0 {
 		s.Log.Info("old back-ups were deleted", "count", deleted)
 	}
-	if spared != nil {
-		s.Log.Warn("an old back-up is kept, because it has more than twice as many keys as the later ones", "id", spared.ID, "keys", spared.Keys)
+	if len(spared) > 0 {
+		s.Log.Warn("old back-ups are kept, because the later ones have less than half as many keys", "ids", strings.Join(spared, " "))
 	}
 	if err != nil && ctx.Err() == nil {
 		s.failures.Add(1)

@@ -101,7 +101,7 @@ func TestEachKindOfPlace(t *testing.T) {
 		restore(2, "no back-up was complete", "--at", "1h")
 		restore(0, "copied 0 keys")
 		r.says("OK", "SET", "b", "new")
-		restore(2, "has keys", "--at", at)
+		restore(2, "or --missing to keep them", "--at", at)
 		restore(1, "no key that matches", "--at", at, "--match", "c*")
 		restore(0, "copied 2 keys", "--at", at, "--match", "a:*")
 		r.says("[1 2 new]", "MGET", "a:1", "a:2", "b")

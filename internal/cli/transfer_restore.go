@@ -55,7 +55,11 @@ func parseMoment(text string, now time.Time) (time.Time, error) {
 }
 
 func (m *mover) restore() error {
-	if err := m.checkTarget(); err != nil {
+	err := m.checkTarget()
+	if errors.Is(err, transfer.ErrHasKeys) {
+		return fmt.Errorf("%w, or --missing to keep them", err)
+	}
+	if err != nil {
 		return err
 	}
 	contents, err := m.contents()
