@@ -9,6 +9,8 @@ COPY . .
 ARG COMMIT
 RUN CGO_ENABLED=0 go build -trimpath -o /image/rldb \
     -ldflags "-X github.com/rldb/rldb/internal/version.linkedCommit=$COMMIT" . && mkdir -p /image/data
+# For back-ups to object storage.
+RUN install -D -m 644 -t /image/etc/ssl/certs /etc/ssl/certs/ca-certificates.crt
 
 FROM scratch
 # 65532 is the number that distroless images call nonroot. A new volume at /data

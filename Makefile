@@ -3,7 +3,7 @@
 # Everything without the race detector is compiled with the same settings, so that it is compiled once.
 export CGO_ENABLED = 0
 
-.PHONY: check api build quick test race fuzz integration soak sim sim-long sim-story bench bench-quick bench-compare
+.PHONY: check api build dist quick test race fuzz integration soak sim sim-long sim-story bench bench-quick bench-compare
 
 check: ## every check and test
 	./check.sh
@@ -13,6 +13,9 @@ api: ## compares the Go API with those of the releases
 
 build: ## ./rldb, one static binary
 	go build -o rldb .
+
+dist: ## archives, packages and images in dist/; make dist TARGETS=linux/amd64 IMAGE=no builds less
+	packaging/dist.sh
 
 quick: ## the rules of replication in two minutes: versions, rings, quorums, and 30 simulated clusters
 	go test -short ./record ./ring ./replication/quorum ./membership/change ./replication/coordinator
