@@ -3,7 +3,7 @@
 # root it installs the missing ones.
 #
 #   ./check.sh          everything, in the short forms (about 25 minutes on two cores)
-#   ./check.sh --soak   the long forms of the tests, too
+#   ./check.sh --soak   the long forms of the tests, too; this needs root and a running Docker
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -37,6 +37,16 @@ install_missing() {
   need redis-tools redis-cli redis-benchmark
   need iproute2 ip
   need nftables nft
+  if [ -z "$short" ]; then
+    need debootstrap debootstrap
+    need rpm rpm
+    need chromium chromium
+    need prometheus prometheus promtool
+    need zsh zsh
+    need fish fish
+    need groff-base groff
+    command -v dpkg >/dev/null && ! dpkg -s fonts-dejavu-core >/dev/null 2>&1 && missing+=(fonts-dejavu-core)
+  fi
   command -v dpkg >/dev/null && ! dpkg -s libc6-dev >/dev/null 2>&1 && missing+=(libc6-dev)
   [ ${#missing[@]} -eq 0 ] && return
   if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
@@ -50,7 +60,8 @@ install_missing() {
     printf '#!/bin/sh\nexit 101\n' >$policy
     chmod +x $policy
   fi
-  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" &
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
+    apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends "${missing[@]}" &
   installer=$!
 }
 
@@ -70,6 +81,28 @@ api_check() (
   go test -vet=off .
   go run .
 )
+
+# long_module DIRECTORY: a module of its own, whose tests need heavy libraries or tools.
+long_module() (
+  step "the module $1"
+  cd "$1"
+  go mod tidy -diff
+  go vet ./...
+  "$staticcheck" ./...
+  go test -vet=off -count=1 -timeout 60m ./...
+)
+
+# What only a soak runs.
+long_checks() {
+  step "completion and the man page, with their tools"
+  go vet -tags tools ./internal/cli
+  "$staticcheck" -tags tools ./internal/cli
+  go test -vet=off -tags tools -run Tool ./internal/cli
+  long_module internal/console/browser
+  long_module monitoring
+  go -C packaging/nfpm mod tidy -diff
+  long_module packaging/test
+}
 
 # Checks that run whenever the tests in the foreground leave a processor idle.
 background_checks() {
@@ -109,6 +142,7 @@ background_checks() {
 command -v go >/dev/null || { echo "rldb is built with Go 1.26 or later: https://go.dev/dl" >&2; exit 1; }
 short=-short # fewer seeds of what the race detector makes slow
 [ "${1:-}" = "--soak" ] && export RLDB_SOAK=1 short=
+[ -n "$short" ] || docker info >/dev/null || { echo "The long form needs a running Docker." >&2; exit 1; }
 # These tests run only in the background, without the race detector. Two measure memory and disk space, and the others
 # are slow with it.
 slow_clusters='TestIdleWaitersInCluster|TestClusterRefusesBeforeAllocating|TestLargeTemporaryValueInCluster|TestAStringStaysSmallEnoughToCopy'
@@ -149,5 +183,6 @@ go run ./integration/run
 wait "$background" || { cat background.log; exit 1; }
 background='' # another process may get its number
 cat background.log
+[ -n "$short" ] || long_checks
 step "all checks passed"
 grep '^FLAKY: ' integration.log || true
