@@ -2,6 +2,7 @@ package integration
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -48,6 +49,13 @@ func TestImportOfANode(t *testing.T) {
 	source, target := startNode(t, nodeOptions{noRace: true}), startNode(t, nodeOptions{noRace: true})
 	from, to := mustDial(t, source.addr), mustDial(t, target.addr)
 	sendAll(t, from, sampleData(300))
+	from.mustDo(t, "SELECT", "5") // content does not read it
+	// Some of these expire while the import ends, which is no write.
+	var expiring []string
+	for i := range 300 {
+		expiring = append(expiring, fmt.Sprintf("SET brief%d v PX %d", i, 100*(i+1)))
+	}
+	sendAll(t, from, append(expiring, "SELECT 0"))
 	p := followNode(t, source.addr, target.addr)
 	sendAll(t, from, []string{"DEL s2 largel", "INCR s3", "PERSIST s1", "EXPIRE h2 5000", "RENAME t2 renamed", "MOVE z2 3", "RENAME t3 t4",
 		"XACK smallx g 5-5", "XREADGROUP GROUP g ann COUNT 1 STREAMS largex >", "HSET largeh 7 changed", "SET new v", "SWAPDB 0 3"})
@@ -56,12 +64,15 @@ func TestImportOfANode(t *testing.T) {
 	endImport(t, p, 0, "the target has all writes")
 	mustBeEqual(t, content(t, target.addr), content(t, source.addr))
 	says(t, to, ":42$", "FCALL", "answer", "0")
+	from.mustDo(t, "CLIENT", "UNPAUSE")
+	for _, c := range []*conn{from, to} {
+		sendAll(t, c, []string{"SELECT 5", "FLUSHDB", "SELECT 0"})
+	}
 	mustMove(t, 0, "import", urlOf(source.addr), "--compare", "--to", urlOf(target.addr))
 	if out := mustMove(t, 2, "import", urlOf(target.addr), "--merge", "--to", urlOf(target.addr)); !strings.Contains(out, "the same node") {
 		t.Error(out)
 	}
 
-	from.mustDo(t, "CLIENT", "UNPAUSE")
 	from.mustDo(t, "FLUSHALL")
 	to.mustDo(t, "FLUSHALL")
 	p = followNode(t, source.addr, target.addr)
@@ -79,6 +90,22 @@ func TestImportOfANode(t *testing.T) {
 		return nil
 	})
 	endImport(t, p, 2, "clients still write")
+}
+
+// TestImportOfANodeThatRestarts checks that the target keeps its keys if the source returns without them.
+func TestImportOfANodeThatRestarts(t *testing.T) {
+	skipUnlessSoak(t)
+	source, target := newClusterNode(t, "source", clusterOptions{}), startNode(t, nodeOptions{noRace: true})
+	source.alone = true
+	source.start()
+	source.mustDo("SET", "k", "v")
+	p := followNode(t, source.addr(), target.addr)
+	p.signal(t, syscall.SIGSTOP) // so that it does not see the source away
+	source.kill()
+	source.start()
+	p.signal(t, syscall.SIGCONT)
+	endImport(t, p, 2, "rldb import: ")
+	says(t, mustDial(t, target.addr), "$1 v$", "GET", "k")
 }
 
 // TestStandaloneBecomesMember turns a node with data into a member, while clients use only its address.

@@ -47,9 +47,10 @@ func (nodeWritten) Error() string {
 type nodeFollower struct {
 	loader // its context does not end, because what was begun must end
 	source dumper
+	runID  string // of the source
 	copies map[place]nodeCopy
 	rounds int
-	failed bool // the target has not taken some keys, so copies is wrong
+	failed bool // no later round can make up for the failure of this one
 }
 
 // nodeCopy describes a key as it was copied.
@@ -69,11 +70,13 @@ func followNode(ctx context.Context, from *redis.Options, to *Server, r *Report)
 	if source.members != nil {
 		return fmt.Errorf("%s is a member of a cluster of rldb, which cannot be followed: use rldb backup and rldb restore", from.Addr)
 	}
-	if id := source.runID(ctx); id != "" && id == to.runID(ctx) {
+	id := source.runID(ctx)
+	if id != "" && id == to.runID(ctx) {
 		return errors.New("the source and the target are the same node")
 	}
 	f := &nodeFollower{
-		loader: loader{ctx: context.WithoutCancel(ctx), to: to, report: r}, source: dumper{from: source}, copies: map[place]nodeCopy{},
+		loader: loader{ctx: context.WithoutCancel(ctx), to: to, report: r},
+		source: dumper{from: source}, runID: id, copies: map[place]nodeCopy{},
 	}
 	evicted := to.evictions(ctx)
 	if _, err := f.round(ctx); err != nil {
@@ -180,6 +183,10 @@ func (f *nodeFollower) round(ctx context.Context) (changes int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	// A source that has restarted may have lost keys, and then the target has their only copy.
+	if id := f.source.from.runID(f.ctx); id == "" || id != f.runID {
+		return 0, f.note(errors.New("the source has restarted, or does not answer INFO server; the target keeps what it has got"))
+	}
 	for p, c := range f.copies {
 		if c.round == f.rounds {
 			continue
@@ -195,7 +202,7 @@ func (f *nodeFollower) round(ctx context.Context) (changes int, err error) {
 	return changes, f.note(f.flush())
 }
 
-// note records and returns the result of storing keys.
+// note records an error that ends the import even if it is interrupted, and returns it.
 func (f *nodeFollower) note(err error) error {
 	f.failed = f.failed || err != nil
 	return err
@@ -206,10 +213,12 @@ func (f *nodeFollower) take(x *dumped) error {
 	if !x.exists {
 		return nil
 	}
-	f.copies[place{x.database, x.name}] = nodeCopy{x.version, x.expireAt, f.rounds}
-	if x.payload == nil {
+	p := place{x.database, x.name}
+	if x.payload == nil { // the reply has no expiry then
+		f.copies[p] = nodeCopy{x.version, f.copies[p].expireAt, f.rounds}
 		return nil
 	}
+	f.copies[p] = nodeCopy{x.version, x.expireAt, f.rounds}
 	v, err := rdb.Restore(x.payload, 0)
 	if err != nil {
 		return fmt.Errorf("cannot read key %.100q of database %d: %w", x.name, x.database, err)
