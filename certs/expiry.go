@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"slices"
 	"time"
 )
 
@@ -15,7 +16,7 @@ type Expiry struct {
 
 // Expiries returns when the current certificates expire. For a file with a chain, that is when the first of its
 // certificates does. Of the authorities only those count that have signed this node's certificates, because a file
-// may keep others that have expired. The caller must not change the result.
+// may keep others that have expired. If none has, the one counts that expires last. The caller must not change the result.
 func (k *Keeper) Expiries() []Expiry {
 	if k == nil {
 		return nil
@@ -31,6 +32,9 @@ func expiriesOf(server, client *tls.Certificate, authorities []*x509.Certificate
 		own, other := chainEnds(client, authorities)
 		all = append(all, Expiry{"tls-client-cert", own})
 		issuer = earlier(issuer, other)
+	}
+	if issuer.IsZero() && len(authorities) > 0 {
+		issuer = slices.MaxFunc(authorities, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 	}
 	if !issuer.IsZero() {
 		all = append(all, Expiry{"tls-ca", issuer})

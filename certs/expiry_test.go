@@ -17,7 +17,7 @@ func TestExpiries(t *testing.T) {
 	between := issue(t, "between", root, lasts(3, true))
 	d := &disk{}
 	d.write("ca", certPEM(unused, root))
-	d.write("other", certPEM(unused))
+	d.write("other", certPEM(unused, issue(t, "clients", nil, lasts(4, true))))
 	for name, chain := range map[string][]*issued{
 		"node":   {issue(t, "node", root, lasts(5, false))},
 		"client": {issue(t, "node", root, lasts(2, false))},
@@ -31,7 +31,7 @@ func TestExpiries(t *testing.T) {
 		hours map[string]float64
 	}{
 		{Files{Cert: "node", Key: "node.key"}, map[string]float64{"tls-cert": 5}},
-		{Files{Cert: "node", Key: "node.key", CA: "other"}, map[string]float64{"tls-cert": 5}},
+		{Files{Cert: "node", Key: "node.key", CA: "other"}, map[string]float64{"tls-cert": 5, "tls-ca": 4}},
 		{Files{Cert: "chain", Key: "chain.key", CA: "ca"}, map[string]float64{"tls-cert": 3, "tls-ca": 9}},
 		{Files{Cert: "node", Key: "node.key", ClientCert: "client", ClientKey: "client.key", CA: "ca"},
 			map[string]float64{"tls-cert": 5, "tls-client-cert": 2, "tls-ca": 9}},

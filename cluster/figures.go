@@ -15,9 +15,9 @@ func (n *Node) Figures(r *metrics.Report) {
 	status := n.replication.Status()
 	reportSignals(r, n.notReady(status), n.Safety().Risk)
 	reportReplication(r, status, n.o.Store.Counters().Siblings, unwritable)
-	if v := n.adopted.Load(); v != nil {
+	if v := n.adopted.Load(); v != nil && v.Ring != nil {
 		r.Gauge("rldb_slots_without_majority", n.shortIn(v).withoutMajority,
-			"Slots of which half of the owners or more are down, as far as this node knows.")
+			"Slots of which half of the owners or more are down, as far as this node knows; all slots if it is cut off.")
 	}
 	r.Gauge("rldb_security_changing", n.securityChanges(),
 		"1 while this node also accepts members with another secret, with none, or without TLS.")

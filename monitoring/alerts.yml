@@ -15,17 +15,17 @@ groups:
         annotations:
           summary: 'Members of {{ $labels.job }} that are down: {{ $value }}. rldb status names them.'
       - alert: RldbSlotsWithoutMajority
-        expr: rldb_slots_without_majority > 0
+        expr: min by (job) (rldb_slots_without_majority) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} reaches no majority of the owners of {{ $value }} slots.'
+          summary: '{{ $value }} slots of {{ $labels.job }} have no majority of their owners.'
       - alert: RldbSlotsFail
-        expr: rldb_cluster_ok == 0 unless rldb_slots_without_majority > 0
+        expr: rldb_cluster_ok == 0 unless on (job) min by (job) (rldb_slots_without_majority) > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has too few copies for commands on some slots. See its CLUSTER INFO.'
+          summary: '{{ $labels.instance }} reaches too few copies for commands on some slots. See its CLUSTER INFO.'
       - alert: RldbCommandsFail
         expr: sum by (job, instance) (rate(rldb_quorum_failures_total[2m])) > 0
         for: 5m

@@ -34,30 +34,31 @@ tests:
   - name: RldbSlotsWithoutMajority
     interval: 1m
     input_series:
-      - {series: 'rldb_slots_without_majority{job="rldb",instance="a"}', values: 0 16384x9}
-      - {series: 'rldb_slots_without_majority{job="rldb",instance="b"}', values: 0x10}
+      - {series: 'rldb_slots_without_majority{job="rldb",instance="a"}', values: 16384x10}
+      - {series: 'rldb_slots_without_majority{job="rldb",instance="b"}', values: 0 0 0 0 5000x6}
     alert_rule_test:
-      - {alertname: RldbSlotsWithoutMajority, eval_time: 1m, exp_alerts: []}
+      - {alertname: RldbSlotsWithoutMajority, eval_time: 3m, exp_alerts: []}
       - alertname: RldbSlotsWithoutMajority
-        eval_time: 2m
+        eval_time: 6m
         exp_alerts:
-          - exp_labels: {severity: critical, job: rldb, instance: a}
-            exp_annotations: {summary: 'a reaches no majority of the owners of 16384 slots.'}
+          - exp_labels: {severity: critical, job: rldb}
+            exp_annotations: {summary: '5000 slots of rldb have no majority of their owners.'}
   - name: RldbSlotsFail
     interval: 1m
     input_series:
       - {series: 'rldb_cluster_ok{job="rldb",instance="a"}', values: 0x10}
       - {series: 'rldb_cluster_ok{job="rldb",instance="b"}', values: 1x10}
-      - {series: 'rldb_cluster_ok{job="rldb",instance="c"}', values: 0x10}
-      - {series: 'rldb_slots_without_majority{job="rldb",instance="a"}', values: 0x10}
-      - {series: 'rldb_slots_without_majority{job="rldb",instance="c"}', values: 5x10}
+      - {series: 'rldb_slots_without_majority{job="rldb",instance="a"}', values: 16384x10}
+      - {series: 'rldb_slots_without_majority{job="rldb",instance="b"}', values: 0x10}
+      - {series: 'rldb_cluster_ok{job="rldb-other",instance="c"}', values: 0x10}
+      - {series: 'rldb_slots_without_majority{job="rldb-other",instance="c"}', values: 5x10}
     alert_rule_test:
       - {alertname: RldbSlotsFail, eval_time: 30s, exp_alerts: []}
       - alertname: RldbSlotsFail
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: critical, job: rldb, instance: a}
-            exp_annotations: {summary: 'a has too few copies for commands on some slots. See its CLUSTER INFO.'}
+          - exp_labels: {severity: warning, job: rldb, instance: a}
+            exp_annotations: {summary: 'a reaches too few copies for commands on some slots. See its CLUSTER INFO.'}
   - name: RldbCommandsFail
     interval: 1m
     input_series:
