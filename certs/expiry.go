@@ -21,7 +21,7 @@ func (k *Keeper) Expiries() []Expiry {
 	if k == nil {
 		return nil
 	}
-	return k.set.Load().expiries
+	return *k.set.Load().expiries
 }
 
 // expiriesOf returns the result of Expiries. client is server if the node has only one certificate.

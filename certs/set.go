@@ -35,7 +35,7 @@ type Set struct {
 	dial    *tls.Config // for connections to other members
 	leaf    *x509.Certificate
 
-	expiries []Expiry
+	expiries *[]Expiry // a pointer, so that Set stays comparable
 }
 
 // reader reads a file, like os.ReadFile.
@@ -119,7 +119,7 @@ func (f Files) set(c *contents) (*Set, error) {
 		}
 		s.clients.ClientCAs, s.clients.ClientAuth, s.dial.RootCAs = pool, f.ClientAuth, pool
 	}
-	s.expiries = expiriesOf(server, client, authorities)
+	s.expiries = new(expiriesOf(server, client, authorities))
 	s.members = s.clients.Clone()
 	s.members.ClientAuth = tls.RequireAndVerifyClientCert
 	if !f.Members {
