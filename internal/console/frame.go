@@ -13,10 +13,11 @@ const (
 
 // frame is what a page shows for one second. It is no interface for other programs.
 type frame struct {
-	Time    int64             `json:"time"` // in Unix milliseconds
-	Self    string            `json:"self"` // the ID of the console's node
-	User    string            `json:"user"`
-	Missing map[string]string `json:"missing"` // says for each part that is left out why; the keys are those of needs
+	Time       int64             `json:"time"` // in Unix milliseconds
+	Self       string            `json:"self"` // the ID of the console's node
+	Standalone bool              `json:"standalone"`
+	User       string            `json:"user"`
+	Missing    map[string]string `json:"missing"` // says for each part that is left out why; the keys are those of needs
 
 	State  *overview.Cluster `json:"state,omitempty"` // without Ranges and Slow
 	Ring   *ring             `json:"ring,omitempty"`  // only if it has changed

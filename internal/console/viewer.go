@@ -14,7 +14,7 @@ import (
 
 const (
 	interval   = time.Second            // between frames
-	memberTime = 800 * time.Millisecond // for a member's answers; with interval, a member that hangs shows within 2 s
+	memberTime = 800 * time.Millisecond // for a member's answers; less than interval
 	writeTime  = 10 * time.Second       // for the viewer to take a frame
 )
 
@@ -89,7 +89,9 @@ func (v *viewer) stream(w http.ResponseWriter, r *http.Request) {
 
 // frame returns what a user may see now.
 func (v *viewer) frame(ctx context.Context, u *acl.User) *frame {
-	f := &frame{Time: time.Now().UnixMilli(), User: visible(v.login.User, longestText), Missing: v.denied(u)}
+	f := &frame{
+		Time: time.Now().UnixMilli(), Standalone: v.Standalone, User: visible(v.login.User, longestText), Missing: v.denied(u),
+	}
 	if f.shows("members") {
 		v.gather(ctx, f)
 	}

@@ -45,7 +45,8 @@ export const note = (text) => html("p.note", text);
 export function table(columns, rows) {
   const cell = (tag, kind, content) => html(kind ? `${tag}.${kind}` : tag, content);
   const head = html("tr", columns.map(([title, , kind]) => cell("th", kind, title)));
-  const body = rows.map((row) => html("tr", columns.map(([, content, kind]) => cell("td", kind, content(row)))));
+  const field = (row, [title, content, kind]) => fill(cell("td", kind, content(row)), { "data-title": title }, []);
+  const body = rows.map((row) => html("tr", columns.map((column) => field(row, column))));
   return html("table", html("thead", head), html("tbody", body));
 }
 

@@ -35,7 +35,7 @@ function showTrouble(title, why) {
 }
 
 const showUnreachable = () =>
-  showTrouble("This node cannot be reached", "The page keeps trying. Other members may be fine: each has its own console.");
+  showTrouble("This node cannot be reached", "The page keeps trying. In a cluster, each other member has a console too.");
 
 async function* frames(body) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();

@@ -38,13 +38,13 @@ function arcs(runs, member, i, radius) {
 const sum = (runs) => runs.reduce((n, run) => n + run.to - run.from + 1, 0);
 const share = (n) => `${((100 * n) / slots).toFixed(1)} %`;
 
-export function ring({ members: ids, runs: rows, addresses, failing }) {
+export function ring({ members: ids, runs: rows, addresses, copies, failing }) {
   if (!rows) {
     return note("No member serves slots.");
   }
   const members = ids.map((id) => ({ id, addr: addresses[id] }));
   const runs = rows.map(([from, to, ...owners]) => ({ from, to, owners }));
-  const n = Math.max(1, ...runs.map((run) => run.owners.length));
+  const n = Math.max(copies, ...runs.map((run) => run.owners.length));
   const bands = Array.from({ length: n }, (_, i) => band(i, n));
   const tracks = bands.map(([r, width]) => svg("circle", { r, "stroke-width": width }));
   const shapes = members.map((m, member) => svg("g", { class: color(m.id) }, svg("title", {}, m.addr),
@@ -61,5 +61,5 @@ export function ring({ members: ids, runs: rows, addresses, failing }) {
     row.onpointerenter = () => shapes.forEach((shape, j) => shape.classList.toggle("faint", i !== j));
     row.onpointerleave = () => shapes.forEach((shape) => shape.classList.remove("faint"));
   }
-  return [picture, html("div", legend, note("Outside: each slot's primary. Inside: its other copies on members that are up."))];
+  return [picture, html("div", legend, note("Outside: each slot's primary. Inside: its other copies, grey where one is missing."))];
 }

@@ -50,8 +50,9 @@ export function showFrame(f) {
   const self = members.find((m) => m.id === f.self);
   byID("where").textContent = [state.name, self?.address].filter(Boolean).join(" · ") || "console";
   byID("user").textContent = f.user;
-  byID("parts").className = state.standalone ? "standalone" : "";
-  byID("members-title").textContent = state.standalone ? "Node" : "Members";
+  byID("parts").className = "";
+  byID("console").className = f.standalone ? "standalone" : "";
+  byID("members-title").textContent = f.standalone ? "Node" : "Members";
   setLink("ok", "live");
   showVerdict(verdict(f));
 
@@ -68,12 +69,12 @@ export function showFrame(f) {
   plot("traffic", [["out", "out a second", "c1"], ["in", "in a second", "c0"]], bytes, 1024);
   part("members", "members", members, () => memberTable(state, self));
   const addresses = Object.fromEntries(members.map((m) => [m.id, m.address]));
-  part("ring", "ring", { ...lastRing, addresses, failing: state.slots_failing }, ring);
+  part("ring", "ring", { ...lastRing, addresses, copies: state.n, failing: state.slots_failing }, ring);
   part("rebalance", "rebalance", state.change, rebalance);
   part("repair", "members", members, repair);
   part("slow", "slow", [f.slow ?? [], f.unread], ([all, unread]) => [
     unread && note(`Without the slow log of ${unread.join(", ")}.`),
-    ...(all.length ? all.map(slow) : [note("No command has been slow.")]),
+    ...(all.length ? all.map(slow) : [note("No slow commands.")]),
   ]);
   part("events", "events", f.events ?? [], (all) => all.length ? all.map(event) : note("Nothing has been logged."));
 }
@@ -186,9 +187,10 @@ function slow(s) {
     html("div", html("code", s.command), html("small", `${moment(s.time)} on ${s.member} from `, client)));
 }
 
+// event shortens the IDs of members, as the table does.
 function event(e) {
   const level = { warn: "warn", error: "bad" }[e.level];
   return html("div.entry", html("span.note", moment(e.time)), html("div",
     level && html(`span.tag.${level}`, e.level), e.message, e.count > 1 && html("span.note", ` ×${e.count}`),
-    e.detail && html("small", e.detail)));
+    e.detail && html("small", e.detail.replace(/\b([0-9a-f]{8})[0-9a-f]{32}\b/g, "$1"))));
 }
