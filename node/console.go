@@ -12,7 +12,7 @@ import (
 // addConsole adds the console to the routes of the metrics port. The ports for clients are open.
 func (n *Node) addConsole(routes *http.ServeMux, cfg *conf.Config) {
 	o := console.Options{Users: n.commands, Access: n.access, Events: n.events, Standalone: n.cluster == nil}
-	// Members that encrypt their traffic must not send each other a viewer's password in the clear.
+	// Members that encrypt their traffic get a viewer's password with TLS too, if there is a port for that.
 	withTLS := cfg.TLSPort != 0 && (cfg.TLSCluster || !cfg.ServesPlain())
 	o.Addr = n.ownAddr(withTLS)
 	if withTLS {

@@ -129,7 +129,8 @@ func (c *console) admit(w http.ResponseWriter, r *http.Request) *viewer {
 	}
 	access := c.Access()
 	if why := access.refusal(r); why != "" {
-		return refuse(http.StatusForbidden, why)
+		// No login can help, so this must not be a status for which the page asks for a password.
+		return refuse(http.StatusMisdirectedRequest, why)
 	}
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/json" {
 		return refuse(http.StatusUnsupportedMediaType, "The login must be application/json.")

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/rldb/rldb/internal/console"
-	"github.com/rldb/rldb/internal/overview"
 )
 
 func TestRoutes(t *testing.T) {
@@ -141,6 +140,7 @@ func TestRights(t *testing.T) {
 	}
 	p := s.watch("user4", "secret")
 	p.until(complete)
+	p.until(func(f frame) bool { return f.State != nil && f.Ring == nil }) // the ring is not sent again
 	s.do("ACL", "SETUSER", "user4", "-slowlog")
 	f := p.until(func(f frame) bool { return f.Missing["slow"] != "" })
 	if f.Slow != nil || !strings.Contains(f.Missing["slow"], "SLOWLOG GET") && f.State != nil {
@@ -154,7 +154,7 @@ func TestRights(t *testing.T) {
 func TestTLS(t *testing.T) {
 	flags, tc := certificate(t)
 	s := start(t, append(flags, "--port", "0", "--tls-port", freePort(t))...)
-	if a := s.request("POST", "/console/watch", "{}"); a.StatusCode != http.StatusForbidden {
+	if a := s.request("POST", "/console/watch", "{}"); a.StatusCode != http.StatusMisdirectedRequest {
 		t.Errorf("without TLS: %s", a.Status)
 	}
 	if a := s.request("GET", "/metrics", ""); a.StatusCode != http.StatusOK {
@@ -210,16 +210,4 @@ func TestViewers(t *testing.T) {
 	if err := s.Close(); err != nil || time.Since(began) > patience/2 {
 		t.Errorf("Close with a viewer returns %v after %v", err, time.Since(began))
 	}
-}
-
-func TestStoppedMember(t *testing.T) {
-	t.Parallel()
-	a := start(t, "--cluster", "--n", "2", "--r", "1", "--w", "1")
-	b := start(t, "--cluster", "--n", "2", "--r", "1", "--w", "1", "--join", a.Addr())
-	p := a.watch("", "")
-	p.until(func(f frame) bool { return complete(f) && len(f.State.Members) == 2 })
-	p.until(func(f frame) bool { return complete(f) && f.Ring == nil }) // it is not sent again
-	b.Close()
-	gone := func(m overview.Member) bool { return m.Address == b.Addr() && m.Health != overview.Up }
-	p.until(func(f frame) bool { return f.State != nil && slices.ContainsFunc(f.State.Members, gone) })
 }

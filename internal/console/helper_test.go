@@ -34,7 +34,7 @@ var lastPort atomic.Int32
 func freePort(t *testing.T) string {
 	t.Helper()
 	for range 50 {
-		port := strconv.Itoa(7400 + int(lastPort.Add(1))%50)
+		port := strconv.Itoa(7400 + (7*os.Getpid()+int(lastPort.Add(1)))%50)
 		if ln, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
 			ln.Close()
 			return port

@@ -94,7 +94,7 @@ func TestStandalone(t *testing.T) {
 func TestCluster(t *testing.T) {
 	member := func(i int) *node {
 		return startNode(t, i, "--cluster", "--forward", "yes", "--join", "127.0.0.1:7451,127.0.0.1:7452,127.0.0.1:7453",
-			"--cluster-name", "shop", "--zone", fmt.Sprint("zone-", i%3+1), "--rebalance-rate", "300kb")
+			"--cluster-name", "shop", "--zone", fmt.Sprint("zone-", i%3+1), "--rebalance-rate", "100kb")
 	}
 	nodes := []*node{member(0), member(1), member(2)}
 	b := open(t, nodes[0])
@@ -106,8 +106,9 @@ func TestCluster(t *testing.T) {
 	b.await("#totals", "20,000")
 
 	member(3)
-	b.await("#rebalance", `Moving[^%]*\s[1-4]?\d %`)
-	b.await("#rebalance", `Moving[^%]*\s[5-9]\d %`)
+	b.await("#rebalance", `Moving[^%]*\s[1-2]?\d %`)
+	b.await("#rebalance", `Moving[^%]*\s[3-9]\d %`)
+	b.await("#verdict", `rebalancing \d+ %`)
 	b.look("rebalance")
 	b.await("#rebalance", "not changing")
 	b.await("#ring", `127.0.0.1:7454\s+[1-9]`)

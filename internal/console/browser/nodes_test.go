@@ -135,7 +135,7 @@ func (n *node) load() {
 		for i := 0; n.t.Context().Err() == nil; <-tick {
 			var batch [][]string
 			for range 100 {
-				batch = append(batch, []string{"SET", fmt.Sprint("session:", i%20_000), strings.Repeat("v", 200)})
+				batch = append(batch, []string{"SET", fmt.Sprint("session:", i%20_000), strings.Repeat("v", 40)})
 				i++
 			}
 			n.send(batch...)

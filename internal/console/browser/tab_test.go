@@ -119,7 +119,7 @@ func (b *tab) look(name string) {
 	for _, screen := range []struct {
 		width  int64
 		scheme string
-	}{{390, "dark"}, {1280, "dark"}, {1280, "light"}} {
+	}{{1280, "light"}, {390, "dark"}, {1280, "dark"}} {
 		scheme := []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}}
 		_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: scheme})
 		b.check(err)

@@ -31,6 +31,7 @@ function showConsole() {
 
 function showTrouble(title, why) {
   showConsole();
+  byID("leave").hidden = !login.user; // a login would not help
   showOutdated(title, why);
 }
 

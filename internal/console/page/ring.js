@@ -51,7 +51,7 @@ export function ring({ members: ids, runs: rows, addresses, copies, failing }) {
     bands.map(([r, width], i) => svg("path", { class: i ? "copy" : "", d: arcs(runs, member, i, r), "stroke-width": width }))));
   const picture = svg("svg", { viewBox: "-101 -101 202 202", role: "img", "aria-label": "The slots by member" }, tracks, shapes,
     svg("text", { class: "large", y: 2 }, whole(slots - failing)),
-    svg("text", { y: 17 }, failing ? `of ${whole(slots)} slots` : "slots served"));
+    svg("text", { y: 17 }, failing ? `of ${whole(slots)} served` : "slots served"));
   const legend = table([
     ["Member", (i) => html(`span.key.${color(members[i].id)}`, members[i].addr)],
     ["Primary", (i) => share(sum(runs.filter((run) => run.owners[0] === i))), "number"],

@@ -86,9 +86,12 @@ function verdict({ state, missing }) {
   const [level, title] = { healthy: ["ok", "Healthy"], degraded: ["warn", "Degraded"], failing: ["bad", "Failing"] }[state.verdict];
   const fine = state.standalone ? "This node serves. It is in no cluster, so it has the only copy of its keys."
     : `All slots are served. N = ${state.n}, R = ${state.r}, W = ${state.w}.`;
-  const problems = (state.problems ?? []).map((text) => text[0].toUpperCase() + text.slice(1));
+  // What is wrong with members that are up comes last, so that it cannot crowd out a member that is down.
+  const minor = (text) => state.members.some((m) => m.health === "up" && text.startsWith(`${m.address} `));
+  const problems = (state.problems ?? []).toSorted((a, b) => minor(a) - minor(b));
   const more = problems.length > mostProblems ? [`and ${problems.length - mostProblems} more`] : [];
-  return { level, title, details: level === "ok" ? [fine] : [...problems.slice(0, mostProblems), ...more] };
+  const moving = state.change && !missing.rebalance ? ` · rebalancing ${state.change.percent} %` : "";
+  return { level, title: title + moving, details: level === "ok" ? [fine] : [...problems.slice(0, mostProblems), ...more] };
 }
 
 // sum adds the values that are known. Without any, it is undefined.
