@@ -69,7 +69,7 @@ func (n *Node) saveBackup(ctx context.Context, to io.Writer) (keys int64, _ erro
 	}
 	defer from.Close()
 	report := transfer.NewReport(io.Discard, io.Discard)
-	report.Warn = func(text string) { n.log.Warn("the scheduled back-up is not whole", "why", text) }
+	report.Warnings = &findingLog{log: n.log, message: "the scheduled back-up is not whole"}
 	err = transfer.Backup(ctx, from, to, report)
 	return report.Keys(), err
 }

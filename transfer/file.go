@@ -60,8 +60,6 @@ func readFile(path string, visit func(*rdb.Key) error) (info map[string]string, 
 	return info, err
 }
 
-func ignore(*rdb.Key) error { return nil }
-
 // Contents is what a file or a back-up holds. All of it was checked, so that nothing of a damaged one is loaded.
 type Contents struct {
 	Keys  Source

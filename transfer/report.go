@@ -14,10 +14,10 @@ type Report struct {
 	Findings, Progress io.Writer
 	// Faults is the number of findings.
 	Faults int64
-	// Counted, unless it is nil, gets the number of keys after each one, in place of the lines that Progress would get.
-	Counted func(keys int64)
-	// Warn, unless it is nil, gets the warnings that Progress would get.
-	Warn func(text string)
+	// Counter, unless it is nil, counts the keys in place of the lines that Progress would get.
+	Counter interface{ Add(keys int64) }
+	// Warnings, unless it is nil, gets the lines with warnings in place of Progress.
+	Warnings io.Writer
 
 	keys, bytes int64
 	began, told time.Time
@@ -38,11 +38,11 @@ func (r *Report) say(format string, args ...any) {
 
 // warn reports something that the operator should know, but that is no finding.
 func (r *Report) warn(format string, args ...any) {
-	if r.Warn == nil {
+	if r.Warnings == nil {
 		r.say(format, args...)
 		return
 	}
-	r.Warn(fmt.Sprintf(format, args...))
+	fmt.Fprintf(r.Warnings, format+"\n", args...)
 }
 
 // Keys returns the number of keys that were handled.
@@ -67,8 +67,8 @@ func (r *Report) Finding(text string) {
 func (r *Report) count(verb string, size int) {
 	r.keys++
 	r.bytes += int64(size)
-	if r.Counted != nil {
-		r.Counted(r.keys)
+	if r.Counter != nil {
+		r.Counter.Add(1)
 	} else if r.due() {
 		r.say("%s %s", verb, r.totals())
 	}

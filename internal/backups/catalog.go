@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strconv"
 	"time"
@@ -50,12 +51,16 @@ var ErrDamaged = errors.New("the back-up is damaged")
 const TimeFormat = "2006-01-02T15:04:05.000Z07:00"
 
 // Choose returns the back-up with an ID, or else the last one that was complete at a time, or else the last one. It
-// does not pass over a damaged one, because the caller would get older data than expected.
+// does not pass over a damaged one, because the caller would get older data than expected. The directory of a stopped
+// node may be old or have only some slots, so its back-up needs its ID unless there is no other kind.
 func Choose(all []Backup, id string, at time.Time) (Backup, error) {
 	if len(all) == 0 {
 		return Backup{}, errors.New("there is no back-up")
 	}
 	all = slices.Clone(all)
+	if id == "" && slices.ContainsFunc(all, func(b Backup) bool { return b.Kind != Stopped }) {
+		all = slices.DeleteFunc(all, func(b Backup) bool { return b.Kind == Stopped })
+	}
 	slices.SortStableFunc(all, func(a, b Backup) int { return a.Completed.Compare(b.Completed) })
 	for _, b := range slices.Backward(all) {
 		if id == b.ID || id == "" && (at.IsZero() || !b.Completed.After(at)) {
@@ -105,8 +110,8 @@ func (dir Series) Read(_ context.Context, b Backup) (*transfer.Contents, error) 
 		return nil, err
 	}
 	contents, err := transfer.ReadSeries(string(dir), last)
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrPermission) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	return contents, nil
+	return contents, err
 }

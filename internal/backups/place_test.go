@@ -223,11 +223,13 @@ func TestOutageIsNoDamage(t *testing.T) {
 func TestChoose(t *testing.T) {
 	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
 	all := []Backup{{ID: "a", Began: at(1), Completed: at(10)}, {ID: "slow", Began: at(15), Completed: at(40)}, {ID: "c", Began: at(20), Completed: at(30)}}
+	all = append(all, Backup{ID: "member", Kind: Stopped, Completed: at(50)})
 	for _, c := range []struct {
 		id   string
 		at   time.Time
 		want string
-	}{{want: "slow"}, {at: at(9)}, {at: at(10), want: "a"}, {at: at(29), want: "a"}, {at: at(39), want: "c"}, {id: "a", want: "a"}, {id: "x"}} {
+	}{{want: "slow"}, {at: at(9)}, {at: at(10), want: "a"}, {at: at(29), want: "a"}, {at: at(39), want: "c"}, {id: "a", want: "a"}, {id: "x"},
+		{id: "member", want: "member"}} {
 		if b, err := Choose(all, c.id, c.at); b.ID != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%+v: %q, %v", c, b.ID, err)
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // expired returns the back-ups that retention deletes after newest was made, the latest first. all are in the order of
-// their IDs. The last keep scheduled back-ups without damage stay, and so do those of beforeLoss. spared are those that
+// their IDs. The last keep scheduled back-ups without damage stay, and so do those of beforeLosses. spared are those that
 // stay only for that reason.
 func expired(all []Backup, newest string, keep int) (old []Backup, spared []string) {
 	var own, intact []Backup // the latest first
@@ -23,7 +23,7 @@ func expired(all []Backup, newest string, keep int) (old []Backup, spared []stri
 	if len(intact) < keep || intact[0].ID != newest {
 		return nil, nil
 	}
-	precious := beforeLoss(intact)
+	precious := beforeLosses(intact[:keep], intact[keep:])
 	for _, b := range own {
 		switch {
 		case b.ID >= intact[keep-1].ID:
@@ -36,20 +36,25 @@ func expired(all []Backup, newest string, keep int) (old []Backup, spared []stri
 	return old, spared
 }
 
-// beforeLoss returns the IDs of the last two back-ups before a loss of keys, so that the back-ups after a FLUSHALL do not
-// displace all before it. One is not enough, because it may have run during the loss. A loss follows a back-up that has
-// more than twice as many keys as each later one. Of several losses the first counts, which is the largest. intact has
-// the latest back-up first.
-func beforeLoss(intact []Backup) (ids []string) {
-	most := intact[0].Keys
-	for i, b := range intact {
-		if b.Keys > 2*most {
-			ids = []string{b.ID}
-			if i+1 < len(intact) {
-				ids = append(ids, intact[i+1].ID)
+// beforeLosses returns the IDs of the last two older back-ups before each loss of keys, so that the back-ups after a
+// FLUSHALL do not displace all before it. One is not enough, because it may have run during the loss. Both lists have the
+// latest back-up first.
+//
+// A loss follows a back-up that has more than twice as many keys as the smallest kept one and as each one between. So
+// their number grows only with the logarithm of the keys. The smallest counts, because a restore may be under way.
+func beforeLosses(kept, older []Backup) (ids []string) {
+	later := kept[0].Keys
+	for _, b := range kept {
+		later = min(later, b.Keys)
+	}
+	for i, b := range older {
+		if b.Keys > 2*later {
+			ids = append(ids, b.ID)
+			if i+1 < len(older) {
+				ids = append(ids, older[i+1].ID)
 			}
 		}
-		most = max(most, b.Keys)
+		later = max(later, b.Keys)
 	}
 	return ids
 }

@@ -182,7 +182,7 @@ func (s *Schedule) backUp(ctx context.Context, p *Place, id string) error {
 		s.Log.Info("old back-ups were deleted", "count", deleted)
 	}
 	if len(spared) > 0 {
-		s.Log.Warn("old back-ups are kept, because the later ones have less than half as many keys", "ids", strings.Join(spared, " "))
+		s.Log.Warn("old back-ups are kept, because later ones have less than half as many keys", "ids", strings.Join(spared, " "))
 	}
 	if err != nil && ctx.Err() == nil {
 		s.failures.Add(1)

@@ -241,9 +241,11 @@ func TestExpired(t *testing.T) {
 		{"9d 9 9 9d 9", 2, "10"},
 		{"9 9 9d", 1, ""},
 		{"9 9 9 0 0 1", 2, "30"},
-		{"9 9 7 0", 2, "0"}, // the third ran during a FLUSHALL
-		{"9 9 9 3 0", 1, "30"},
-		{"90 9 0 0", 1, "21"},
+		{"9 9 9 7 0", 2, "0"}, // the fourth ran during a FLUSHALL
+		{"9 9 9 3 0", 1, "0"},
+		{"90 90 9 9 9 0 0", 2, "2"}, // an earlier loss does not hide a later one
+		{"90 0 0 60", 2, "1"},       // a restore is under way
+		{"90 0 90 90", 2, "10"},
 		{"9 9d 0", 1, "1"},
 		{"9 0 5", 1, "10"},
 	} {

@@ -324,7 +324,8 @@ func (m *mover) showProgress(label string, total int64) {
 		return
 	}
 	m.report.Findings, m.report.Progress = m.bar.Above(m.report.Findings), m.bar.Above(m.report.Progress)
-	m.report.Counted = func(keys int64) { m.bar.Set(keys, total) }
+	m.bar.Set(0, total)
+	m.report.Counter = m.bar
 }
 
 // take loads or compares checked contents, unless there is an error.

@@ -75,17 +75,20 @@ func (m *mover) openCatalog() error {
 	if strings.HasPrefix(m.place, "s3://") {
 		return nil
 	}
+	all, err := place.List(m.ctx)
+	if err != nil {
+		return err
+	}
 	files, err := transfer.SeriesFiles(path)
-	isSeries := len(files) > 0 || err != nil && !errors.Is(err, os.ErrNotExist)
-	switch {
-	case objects.IsURL(m.place) && len(files) > 0:
+	hasSeries := len(files) > 0 || err != nil && !errors.Is(err, os.ErrNotExist)
+	switch isURL := objects.IsURL(m.place); {
+	case isURL && hasSeries && len(all) == 0:
 		return fmt.Errorf("%s has incremental back-ups: name it without file://", path)
-	case objects.IsURL(m.place):
+	case isURL, !hasSeries && len(all) > 0:
 		return nil
-	case !isSeries:
-		if all, err := place.List(m.ctx); len(all) > 0 || err != nil {
-			return err
-		}
+	case len(all) > 0:
+		return fmt.Errorf("%s has two kinds of back-ups: name it with file:// for those with manifests, or move the incremental "+
+			"ones (0*.rdb and 0*.index) to a directory of their own", path)
 	}
 	m.catalog = backups.Series(m.place)
 	return nil

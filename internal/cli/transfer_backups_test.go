@@ -193,6 +193,30 @@ func TestStoppedNodeToBucket(t *testing.T) {
 	r.says("v", "GET", "k")
 }
 
+// TestScheduleInIncrementalDirectory checks that old incremental back-ups do not hide the scheduled ones.
+func TestScheduleInIncrementalDirectory(t *testing.T) {
+	t.Parallel()
+	r, dir := newBackupRig(t), t.TempDir()
+	r.rldb(0, "", "backup", dir, "--from", r.addr)
+	r.rldb(2, "name it without file://", "backup", "list", "file://"+dir)
+	n := nodetest.Start(t, node.Options{Args: []string{"--backup-to", dir, "--backup-interval", "1", "--requirepass", "hush"}})
+	for late, tick := time.After(time.Minute), time.Tick(20*time.Millisecond); ; {
+		if made, _ := filepath.Glob(filepath.Join(dir, "*.manifest")); len(made) > 0 {
+			break
+		}
+		select {
+		case <-tick:
+		case <-late:
+			t.Fatal("the schedule makes no back-up")
+		}
+	}
+	r.rldb(0, "scheduled", "backup", "list", "file://"+dir)
+	r.rldb(2, "has two kinds of back-ups", "backup", "list", dir)
+	if err := n.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestDirectoryNamedList(t *testing.T) {
 	t.Chdir(t.TempDir())
 	r := newBackupRig(t)

@@ -106,7 +106,7 @@ func (m *mover) contents() (*transfer.Contents, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(m.report.Progress, "checking back-up %s, which was complete at %s\n", b.ID, b.Completed.Format(backups.TimeFormat))
+	fmt.Fprintf(m.report.Progress, "checking back-up %s (%s), which was complete at %s\n", b.ID, b.Kind, b.Completed.Format(backups.TimeFormat))
 	contents, err := m.catalog.Read(m.ctx, b)
 	if errors.Is(err, backups.ErrDamaged) {
 		return nil, fmt.Errorf("%w; nothing was loaded, and --id chooses another one", err)
