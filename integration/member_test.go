@@ -58,6 +58,10 @@ func TestMemberAddAndRemove(t *testing.T) {
 	setRate("32mb")
 	must(t, runRldb(t, memberLine("add", fresh, a), 0, "is a member, and the primary of"))
 	checkChanged(t, fresh, 4)
+	must(t, runRldb(t, memberLine("add --merge", fresh, a), 0, "is a member"))
+	if stats := fresh.mustDo("INFO", "commandstats").str(); !strings.Contains(stats, "cmdstat_cluster|join:calls=2,") {
+		t.Errorf("with --merge a member is not asked whether its merge has ended:\n%s", stats)
+	}
 
 	must(t, runRldb(t, memberLine("remove "+a.id()[:8], a), 0, "The cluster has 3 members"))
 	waitRldb(t, "status "+fresh.addr(), 0, "3 of 3 members up, 200 keys")

@@ -147,7 +147,7 @@ func (c *change) another(id string) (*overview.Member, error) {
 // add makes a node join, unless it is a member already, and waits until it has its slots.
 func (c *change) add(node *overview.Member, merge bool) error {
 	var join func() error
-	if c.member(node.ID) == nil {
+	if merge || c.member(node.ID) == nil { // only the reply to JOIN says whether a merge has ended
 		via, err := c.another(node.ID)
 		if err != nil {
 			return err
@@ -156,7 +156,14 @@ func (c *change) add(node *overview.Member, merge bool) error {
 		if merge {
 			command = append(command, "FORCE")
 		}
-		join = func() error { return c.request(node.Address, command...) }
+		join = func() error {
+			for {
+				err := c.request(node.Address, command...)
+				if err == nil || !strings.Contains(err.Error(), "still merging") || !pause(c.ctx, pollTime) {
+					return err
+				}
+			}
+		}
 	}
 	c.say("Adding %s (%s).", node.Address, shortID(node.ID))
 	err := c.await(join, func() (string, error) {
@@ -189,6 +196,9 @@ func (c *change) confirmRemoval(m *overview.Member, added int) error {
 	for _, other := range c.state.Members {
 		if other.ID != m.ID && other.Role != "leaving" {
 			left++
+			if other.Health == overview.Down {
+				risks = append(risks, other.Address+" stays a member, but is down, so some keys have fewer copies.")
+			}
 		}
 	}
 	switch {

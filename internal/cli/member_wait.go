@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -48,6 +49,9 @@ func newChange(name, help string, stdout, stderr io.Writer) *change {
 func (c *change) run(src conf.Sources, arguments int, do func() error) int {
 	if code, ok := c.open(src, arguments); !ok {
 		return code
+	}
+	if slices.Contains(c.args, "") { // such as an unset variable, which would name the node on this machine
+		return c.misused("an argument is empty")
 	}
 	if c.limit < 0 {
 		return c.misused("--wait must not be negative")
