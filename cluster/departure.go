@@ -35,10 +35,11 @@ func (n *Node) Depart(ctx context.Context) error {
 }
 
 // Rejoin makes a node that has left, or that is still leaving, join the cluster of its join list again. It returns when the
-// node is ready or ctx is done. A node that holds keys does not join, because the cluster may have deleted them since.
+// node is ready and stays, or when ctx is done. A node that holds keys does not join, because the cluster may have deleted
+// them since.
 func (n *Node) Rejoin(ctx context.Context) {
 	logged := map[string]string{} // by address: the last error
-	for try := 0; n.NotReady() != ""; try++ {
+	for try := 0; n.NotReady() != "" || !stays(n.view.Load()); try++ {
 		if m := n.members.Load(); m != nil && m.View().Parted && len(n.o.Join) > 0 {
 			addr := n.o.Join[try%len(n.o.Join)]
 			err := m.Join(ctx, addr, false)
@@ -53,4 +54,13 @@ func (n *Node) Rejoin(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// stays reports whether this node is a member that is not leaving. One that is leaving may be ready until it has left.
+func stays(v *membership.View) bool {
+	if v == nil {
+		return false
+	}
+	me, member := v.Me()
+	return member && me.Status == membership.Active
 }

@@ -329,7 +329,7 @@ func processKeys(c *Config) []row {
 		{name: "supervised", def: "no", kind: choice{&c.Supervised, []string{"no", "systemd", "auto"}},
 			doc: "unless it is no, tell systemd when the node is ready and when it stops, if NOTIFY_SOCKET is set"},
 		{name: "kubernetes-pod", kind: word[string]{&c.KubernetesPod, "the name of a StatefulSet's pod, as in rldb-0", isPod},
-			doc: "pod of this member; it then leaves the cluster if the StatefulSet is scaled down, and joins again if it is scaled up"},
+			doc: "pod of this member, with ordinals from 0; it then leaves the cluster if the StatefulSet is scaled down, and joins again if it is scaled up"},
 	}
 }
 

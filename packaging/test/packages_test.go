@@ -94,6 +94,9 @@ func TestDeb(t *testing.T) {
 
 		{"systemctl kill --signal=KILL rldb && timeout 60 sh -c 'until redis-cli GET greeting; do sleep 0.2; done'", "hello"},
 		{"systemctl show --property=NRestarts rldb", "=1"},
+		// Go ends the process at SIGQUIT as it does after a panic.
+		{`systemctl kill --signal=QUIT rldb && timeout 60 sh -c 'until systemctl show rldb | grep -x NRestarts=2 &&
+			redis-cli GET greeting; do sleep 0.2; done'`, "hello"},
 
 		{"apt-get remove --yes rldb && ! redis-cli PING && ! test -e /usr/bin/rldb && cat /etc/rldb/rldb.json", "777"},
 		{"apt-get purge --yes rldb && ! test -e /etc/rldb/rldb.json && echo purged", "purged"},
