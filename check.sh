@@ -95,9 +95,9 @@ long_module() (
 # What only a soak runs.
 long_checks() {
   step "completion and the man page, with their tools"
-  go vet -tags tools ./internal/cli
-  "$staticcheck" -tags tools ./internal/cli
-  go test -vet=off -tags tools -run Tool ./internal/cli
+  go vet -tags shells ./internal/cli
+  "$staticcheck" -tags shells ./internal/cli
+  go test -vet=off -tags shells -run Tool ./internal/cli
   long_module internal/console/browser
   long_module monitoring
   go -C packaging/nfpm mod tidy -diff

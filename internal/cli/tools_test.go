@@ -1,6 +1,6 @@
-//go:build tools
+//go:build shells
 
-// These tests need zsh, fish and groff: go test -tags tools -run Tool ./internal/cli
+// These tests need zsh, fish and groff: go test -tags shells -run Tool ./internal/cli
 
 package cli
 
