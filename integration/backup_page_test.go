@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// backupPage runs the commands of docs/backup.md as they are written. Only the paths and the addresses differ.
+// backupPage runs the commands of docs/backup.md on directories as they are written. Only the paths and the addresses differ.
+// TestRestoreAfterFlushAll has those on object storage.
 type backupPage struct {
 	t      *testing.T
 	text   string
@@ -88,7 +89,7 @@ func TestBackupPageWithOneNode(t *testing.T) {
 		must(t, p.run(n, heading))
 		says(t, mustDial(t, p.target), ":1$", "LLEN", "list")
 	}
-	restores("Back-up and restore")
+	restores("Incremental back-ups")
 
 	must(t, p.run(n, "One node"))
 	n.mustDo("RPUSH", "list", "later")
